@@ -1,9 +1,6 @@
-import { operationOf } from '@kvstore/api';
-import { readArguments } from '@kvstore/config';
 import { commands } from '../commands.ts';
 import { API_OPERATIONS, helpOf } from './client-command.ts';
 import { allClientCommands, clientCommandOf } from './client-commands.ts';
-import type { Session } from './session.ts';
 
 test('every declared operation has one command', () => {
   const covered = allClientCommands().flatMap(({ operations }) => operations);
@@ -37,31 +34,10 @@ test('declared fields become arguments and options', () => {
   ]);
 });
 
-test.each([
-  ['batch --requests-per-second 5', ['batch', 5, 0]],
-  ['--bytes-per-second 7', ['own', 0, 7]],
-])('limit set %s limits one namespace', async (line, [namespace, requests, bytes]) => {
-  const command = clientCommandOf(['limit', 'set']);
-  const calls: unknown[] = [];
-  const call = (...asked: readonly unknown[]) => Promise.resolve({ calls: calls.push(asked) });
-  const session = { kv: { call }, namespace: 'own', output: { printDocument: () => undefined } };
-  await command?.run(
-    session as unknown as Session,
-    readArguments(line.split(' '), command.options ?? {}, false),
-  );
-  const asked = { namespace, requests_per_second: requests, bytes_per_second: bytes };
-  expect(calls).toEqual([['LimitSet', asked]]);
-});
-
-test('no command that covers all namespaces claims a default namespace in its help', () => {
-  const storeWide = allClientCommands().filter(({ operations }) =>
-    operations.some(
-      (name) => name !== 'Watch' && operationOf(name)?.request.byName.has('only_namespace'),
-    ),
-  );
-  expect(storeWide.map(({ name }) => name)).toContain('backup restore');
-  const wrong = storeWide.filter((each) => helpOf(each).includes('default: KVSTORE_NAMESPACE'));
-  expect(wrong.map(({ name }) => name)).toEqual([]);
+test('the help of a command that can cover all namespaces says so', () => {
+  for (const name of ['backup restore', 'sink add', 'changes', 'top']) {
+    expect(helpOf(clientCommandOf(name.split(' '))!)).toMatch(/--namespace NAME +only .* all/);
+  }
 });
 
 test('the help of a command names its subcommands', () => {

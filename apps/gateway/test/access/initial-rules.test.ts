@@ -18,6 +18,17 @@ test('an administrator with a certificate is accepted, and a token unlocks a loc
   expect(initialRules(locked)).toEqual({ roles: [ADMIN], users: [ann] });
 });
 
+test.each([
+  [undefined, ['default']],
+  [['shop'], ['shop']],
+  [['*'], undefined],
+])('a key prefix with the namespaces %j holds in %j', (given, namespaces) => {
+  const shop = { ...ann, username: 'shop', namespace_prefix: 'app:' };
+  const users = [ann, { ...shop, ...(given && { namespaces: given }) }];
+  const rules = initialRules({ ...base, roles: [ADMIN], users });
+  expect(rules?.users[1]).toEqual({ ...shop, namespaces });
+});
+
 test('a user with a password hash is accepted', () => {
   const hash = `scrypt$16384$8$5$${'A'.repeat(22)}$${'A'.repeat(43)}`;
   const given = {

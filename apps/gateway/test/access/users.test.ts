@@ -188,6 +188,6 @@ test('a namespace has limits for all of its clients, also without users', async 
   const statuses = await Promise.all(Array.from({ length: 20 }, () => put('batch')));
   expect(statuses).toContain(429);
   expect(await put('other')).toBe(201);
-  await open.call('LimitSet', { namespace: 'batch' });
+  await open.call('LimitSet', { ...limit, requests_per_second: 0, bytes_per_second: 0 });
   expect(await put('batch')).toBe(200);
 });

@@ -116,7 +116,11 @@ const questions: Readonly<Record<string, (request: Fields) => Question | undefin
     variables: {},
     reply: ({ retention }) => retention as Fields,
   }),
-  SetRetention: mutation('setRetention', 'SetRetentionInput', RETENTION),
+  // GraphQL needs no `clear`, because it sends a 0, and its schema requires both limits.
+  SetRetention: ({ clear: _, ...limits }) =>
+    'revisions' in limits
+      ? mutation('setRetention', 'SetRetentionInput', RETENTION)(limits)
+      : undefined,
   Compact: mutation('compact', 'CompactInput', 'oldest oldestAt revision warning'),
   SchemaSet: (request) => ({
     ...mutation('schemaSet', 'SchemaSetInput', SCHEMA)(request),

@@ -189,8 +189,8 @@ type KVStoreClient interface {
 	// Example: {}
 	AuditAnchors(ctx context.Context, in *AuditAnchorsRequest, opts ...grpc.CallOption) (*AuditAnchorsResponse, error)
 	// Limits how many keys and bytes a namespace may hold. A write that would grow the namespace beyond a limit fails
-	// with QUOTA_EXCEEDED. The call replaces both limits. A quota below the present usage is accepted, and deletes
-	// nothing.
+	// with QUOTA_EXCEEDED. A limit that the request does not name is kept. A quota below the present usage is accepted,
+	// and deletes nothing.
 	// Example: {"namespace": "shop", "keys": 100000, "bytes": 1073741824}
 	QuotaSet(ctx context.Context, in *QuotaSetRequest, opts ...grpc.CallOption) (*QuotaSetResponse, error)
 	// Shows the quota of a namespace, and its usage. Fails with KEY_NOT_FOUND if the namespace has no quota.
@@ -204,7 +204,7 @@ type KVStoreClient interface {
 	QuotaDelete(ctx context.Context, in *QuotaDeleteRequest, opts ...grpc.CallOption) (*QuotaDeleteResponse, error)
 	// Limits how many keys and bytes each folder below a prefix may hold. With the prefix "users/", the keys below
 	// "users/ann/" are one folder. A write that would grow a folder beyond a limit fails with QUOTA_EXCEEDED. The call
-	// replaces both limits, and deletes nothing.
+	// keeps a limit that it does not name, and deletes no keys.
 	// Example: {"namespace": "shop", "prefix": "users/", "keys": 1000, "bytes": 1048576}
 	FolderQuotaSet(ctx context.Context, in *FolderQuotaSetRequest, opts ...grpc.CallOption) (*FolderQuotaSetResponse, error)
 	// Shows a quota for folders, and the usage of one folder. Fails with KEY_NOT_FOUND if the prefix has no such quota.
@@ -375,11 +375,12 @@ type KVStoreClient interface {
 	// Lists the namespaces that have rate limits.
 	// Example: {}
 	LimitList(ctx context.Context, in *LimitListRequest, opts ...grpc.CallOption) (*LimitListResponse, error)
-	// Sets the rate limits of a namespace. They apply per gateway, to all clients together. 0 removes a limit.
+	// Sets the rate limits of a namespace. They apply per gateway, to all clients together. A limit that the request
+	// does not name is kept.
 	// Example: {"namespace": "batch", "requests_per_second": 1000}
 	LimitSet(ctx context.Context, in *LimitSetRequest, opts ...grpc.CallOption) (*LimitSetResponse, error)
-	// Creates or replaces a user. If no password is given, the current one is kept. Once a user exists, every request
-	// needs credentials, so the first user must be an administrator: it needs the permission cluster:access.
+	// Creates a user, or changes the fields that the request names. Once a user exists, every request needs credentials,
+	// so the first user must be an administrator: it needs the permission cluster:access.
 	// Example: {"username": "ann", "roles": ["admin"], "password": "correct horse battery"}
 	UserSet(ctx context.Context, in *UserSetRequest, opts ...grpc.CallOption) (*UserSetResponse, error)
 }
@@ -1473,8 +1474,8 @@ type KVStoreServer interface {
 	// Example: {}
 	AuditAnchors(context.Context, *AuditAnchorsRequest) (*AuditAnchorsResponse, error)
 	// Limits how many keys and bytes a namespace may hold. A write that would grow the namespace beyond a limit fails
-	// with QUOTA_EXCEEDED. The call replaces both limits. A quota below the present usage is accepted, and deletes
-	// nothing.
+	// with QUOTA_EXCEEDED. A limit that the request does not name is kept. A quota below the present usage is accepted,
+	// and deletes nothing.
 	// Example: {"namespace": "shop", "keys": 100000, "bytes": 1073741824}
 	QuotaSet(context.Context, *QuotaSetRequest) (*QuotaSetResponse, error)
 	// Shows the quota of a namespace, and its usage. Fails with KEY_NOT_FOUND if the namespace has no quota.
@@ -1488,7 +1489,7 @@ type KVStoreServer interface {
 	QuotaDelete(context.Context, *QuotaDeleteRequest) (*QuotaDeleteResponse, error)
 	// Limits how many keys and bytes each folder below a prefix may hold. With the prefix "users/", the keys below
 	// "users/ann/" are one folder. A write that would grow a folder beyond a limit fails with QUOTA_EXCEEDED. The call
-	// replaces both limits, and deletes nothing.
+	// keeps a limit that it does not name, and deletes no keys.
 	// Example: {"namespace": "shop", "prefix": "users/", "keys": 1000, "bytes": 1048576}
 	FolderQuotaSet(context.Context, *FolderQuotaSetRequest) (*FolderQuotaSetResponse, error)
 	// Shows a quota for folders, and the usage of one folder. Fails with KEY_NOT_FOUND if the prefix has no such quota.
@@ -1659,11 +1660,12 @@ type KVStoreServer interface {
 	// Lists the namespaces that have rate limits.
 	// Example: {}
 	LimitList(context.Context, *LimitListRequest) (*LimitListResponse, error)
-	// Sets the rate limits of a namespace. They apply per gateway, to all clients together. 0 removes a limit.
+	// Sets the rate limits of a namespace. They apply per gateway, to all clients together. A limit that the request
+	// does not name is kept.
 	// Example: {"namespace": "batch", "requests_per_second": 1000}
 	LimitSet(context.Context, *LimitSetRequest) (*LimitSetResponse, error)
-	// Creates or replaces a user. If no password is given, the current one is kept. Once a user exists, every request
-	// needs credentials, so the first user must be an administrator: it needs the permission cluster:access.
+	// Creates a user, or changes the fields that the request names. Once a user exists, every request needs credentials,
+	// so the first user must be an administrator: it needs the permission cluster:access.
 	// Example: {"username": "ann", "roles": ["admin"], "password": "correct horse battery"}
 	UserSet(context.Context, *UserSetRequest) (*UserSetResponse, error)
 	mustEmbedUnimplementedKVStoreServer()

@@ -369,6 +369,8 @@ export interface SetRetentionRequest {
   readonly age_seconds: number;
   /** The maximum number of past revisions to keep. 0 means no limit. */
   readonly revisions: number;
+  /** The limits to remove: "age_seconds", "revisions". Over gRPC, a limit that is 0 must be listed here. */
+  readonly clear?: readonly string[];
 }
 
 export interface SetRetentionResponse {
@@ -1421,13 +1423,12 @@ export interface Quota {
 
 export interface QuotaSetRequest {
   readonly namespace: string;
-  /** The maximum number of keys in the namespace. 0 allows no keys. Default: no limit. */
+  /** The maximum number of keys in the namespace. 0 allows no keys. Default: unchanged. */
   readonly keys?: number;
-  /**
-   * The maximum total size of keys and values, in bytes. Default: no limit. At least one of `keys` and `bytes` is
-   * required.
-   */
+  /** The maximum total size of keys and values, in bytes. Default: unchanged. */
   readonly bytes?: number;
+  /** The limits to remove: "keys", "bytes". In JSON, null does the same. A quota with no limit left is deleted. */
+  readonly clear?: readonly string[];
 }
 
 export interface QuotaSetResponse {
@@ -1495,13 +1496,12 @@ export interface FolderQuotaSetRequest {
   readonly namespace: string;
   /** The prefix of the folders, such as "users/". It ends with a slash. */
   readonly prefix: string;
-  /** The maximum number of keys in a folder. 0 allows no keys. Default: no limit. */
+  /** The maximum number of keys in a folder. 0 allows no keys. Default: unchanged. */
   readonly keys?: number;
-  /**
-   * The maximum total size of the keys, values and tags in a folder, in bytes. Default: no limit. At least one of
-   * `keys` and `bytes` is required.
-   */
+  /** The maximum total size of the keys, values and tags in a folder, in bytes. Default: unchanged. */
   readonly bytes?: number;
+  /** The limits to remove: "keys", "bytes". In JSON, null does the same. A quota with no limit left is deleted. */
+  readonly clear?: readonly string[];
 }
 
 export interface FolderQuotaSetResponse {
@@ -2790,6 +2790,11 @@ export interface RoleSetRequest {
   readonly role: string;
   /** The permissions of the role, such as "kvstore:read", or "kvstore:list:app:*" for keys that begin with "app:". */
   readonly permissions: readonly string[];
+  /**
+   * If false, the role must be new. If true, it must exist. Otherwise the call fails with CONDITION_FAILED. Default: no
+   * check.
+   */
+  readonly if_exists?: boolean;
 }
 
 export interface RoleSetResponse {
@@ -2829,37 +2834,61 @@ export interface LimitListResponse {
 
 export interface LimitSetRequest {
   readonly namespace: string;
-  /** The maximum number of key reads and writes per second in the namespace, at each gateway. 0 means no limit. */
+  /** The maximum number of key reads and writes per second in the namespace, at each gateway. Default: unchanged. */
   readonly requests_per_second?: number;
-  /** The maximum bytes of values written to the namespace per second, at each gateway. 0 means no limit. */
+  /** The maximum bytes of values written to the namespace per second, at each gateway. Default: unchanged. */
   readonly bytes_per_second?: number;
+  /** The limits to remove: "requests_per_second", "bytes_per_second". In JSON, 0 or null does the same. */
+  readonly clear?: readonly string[];
 }
 
 export interface LimitSetResponse {
   readonly access_revision?: number;
+  /** The limits of the namespace after the change. */
+  readonly limit?: Limit;
 }
 
 export interface UserSetRequest {
   readonly username: string;
+  /** All roles of the user. Default: unchanged. */
   readonly roles?: readonly string[];
-  /** The user's authentication method: "password" (the default), "certificate", "jwt" or "ldap". */
+  /**
+   * The user's authentication method: "password", "certificate", "jwt" or "ldap". Default: unchanged, and "password"
+   * for a new user.
+   */
   readonly auth_method?: string;
-  /** The key prefix that the user's roles are restricted to, if any. */
+  /** The key prefix that the user's roles are restricted to. Default: unchanged. */
   readonly namespace_prefix?: string;
-  /** The namespaces in which the user's roles apply. Empty means all namespaces. */
+  /**
+   * The namespaces in which the user's roles apply, or ["*"] for all. Default: unchanged, and all for a new user. But a
+   * user without a list of namespaces who gets a new `namespace_prefix` is restricted to "default".
+   */
   readonly namespaces?: readonly string[];
-  /** The maximum number of requests per second that the user may send to each gateway. 0 means no limit. */
+  /** The maximum number of requests per second that the user may send to each gateway. Default: unchanged. */
   readonly requests_per_second?: number;
-  /** The maximum bytes of values per second that the user may write through each gateway. 0 means no limit. */
+  /** The maximum bytes of values per second that the user may write through each gateway. Default: unchanged. */
   readonly bytes_per_second?: number;
-  /** The maximum number of watches that the user may have open at each gateway. 0 means no limit. */
+  /** The maximum number of watches that the user may have open at each gateway. Default: unchanged. */
   readonly watches?: number;
-  /** The user's password, 8 to 1,024 bytes. Default: the current password is kept. */
+  /** The user's password, 8 to 1,024 bytes. Default: unchanged. */
   readonly password?: string;
+  /**
+   * The fields to remove: "roles", "namespace_prefix", "namespaces", "requests_per_second", "bytes_per_second",
+   * "watches". In JSON, null, 0 or an empty value does the same. Without its namespaces, a user with a key prefix is
+   * restricted to "default".
+   */
+  readonly clear?: readonly string[];
+  /**
+   * If false, the user must be new. If true, it must exist. Otherwise the call fails with CONDITION_FAILED. Default: no
+   * check.
+   */
+  readonly if_exists?: boolean;
 }
 
 export interface UserSetResponse {
   readonly access_revision?: number;
+  /** The user after the change. */
+  readonly user?: User;
 }
 
 export interface UserDeleteRequest {
@@ -3047,8 +3076,8 @@ export interface Operations {
   readonly AuditAnchors: { readonly request: AuditAnchorsRequest; readonly reply: AuditAnchorsResponse };
   /**
    * Limits how many keys and bytes a namespace may hold. A write that would grow the namespace beyond a limit fails
-   * with QUOTA_EXCEEDED. The call replaces both limits. A quota below the present usage is accepted, and deletes
-   * nothing.
+   * with QUOTA_EXCEEDED. A limit that the request does not name is kept. A quota below the present usage is accepted,
+   * and deletes nothing.
    */
   readonly QuotaSet: { readonly request: QuotaSetRequest; readonly reply: QuotaSetResponse };
   /** Shows the quota of a namespace, and its usage. Fails with KEY_NOT_FOUND if the namespace has no quota. */
@@ -3060,7 +3089,7 @@ export interface Operations {
   /**
    * Limits how many keys and bytes each folder below a prefix may hold. With the prefix "users/", the keys below
    * "users/ann/" are one folder. A write that would grow a folder beyond a limit fails with QUOTA_EXCEEDED. The call
-   * replaces both limits, and deletes nothing.
+   * keeps a limit that it does not name, and deletes no keys.
    */
   readonly FolderQuotaSet: { readonly request: FolderQuotaSetRequest; readonly reply: FolderQuotaSetResponse };
   /** Shows a quota for folders, and the usage of one folder. Fails with KEY_NOT_FOUND if the prefix has no such quota. */
@@ -3221,11 +3250,14 @@ export interface Operations {
   readonly UserDelete: { readonly request: UserDeleteRequest; readonly reply: UserDeleteResponse };
   /** Lists the namespaces that have rate limits. */
   readonly LimitList: { readonly request: LimitListRequest; readonly reply: LimitListResponse };
-  /** Sets the rate limits of a namespace. They apply per gateway, to all clients together. 0 removes a limit. */
+  /**
+   * Sets the rate limits of a namespace. They apply per gateway, to all clients together. A limit that the request
+   * does not name is kept.
+   */
   readonly LimitSet: { readonly request: LimitSetRequest; readonly reply: LimitSetResponse };
   /**
-   * Creates or replaces a user. If no password is given, the current one is kept. Once a user exists, every request
-   * needs credentials, so the first user must be an administrator: it needs the permission cluster:access.
+   * Creates a user, or changes the fields that the request names. Once a user exists, every request needs credentials,
+   * so the first user must be an administrator: it needs the permission cluster:access.
    */
   readonly UserSet: { readonly request: UserSetRequest; readonly reply: UserSetResponse };
 }

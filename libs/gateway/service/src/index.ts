@@ -113,6 +113,7 @@ export {
   refuseField,
   revisionOf,
 } from './operations/fields.ts';
+export { namedChanges } from './operations/named-changes.ts';
 export { historyCursor } from './operations/listings/history.ts';
 export { type ListMessage, ListPage, type StoredEntries } from './operations/listings/list-page.ts';
 export { boundOf, entryCursors, unpinListCursor } from './operations/listings/list.ts';

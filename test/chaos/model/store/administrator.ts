@@ -1,4 +1,5 @@
 /** Sets up the store, and reads what it holds. It uses plain REST, and no proxy. */
+import { deepStrictEqual } from 'node:assert';
 import type { OperationName, ReplyOf, RequestOf } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import type { Circumstances } from '../circumstances.ts';
@@ -19,6 +20,8 @@ export interface Snapshot {
 
 /** Below the client's batch of reads, so that one request can exceed the allowance of a second. */
 export const REQUESTS_PER_SECOND = 200;
+/** More than any caller opens. */
+const WATCHES_MAX = 100_000;
 const MIB = 1024 ** 2;
 const NAMESPACE = { namespace: 'default' };
 const FOLDERS = { ...NAMESPACE, prefix: FOLDER_QUOTA.prefix };
@@ -61,26 +64,45 @@ export class Administrator {
     for (const username of ['admin', ...PEOPLE]) {
       const password = login === 'password' && { password: passwordOf(username) };
       await this.call('UserSet', { username, roles: [username], auth_method: login, ...password });
+      // The person's rights are checked by every later call, and this change must keep them.
+      if (username !== 'admin') await this.call('UserSet', { username, watches: WATCHES_MAX });
     }
   }
 
   /** The dense phase has this quota in every seed. */
   async limitFolders(): Promise<void> {
-    await this.insist('FolderQuotaSet', { ...NAMESPACE, ...FOLDER_QUOTA });
+    const { prefix: _, ...limits } = FOLDER_QUOTA;
+    await this.#race('FolderQuotaSet', FOLDERS, limits);
+    expectFields((await this.call('FolderQuotaGet', FOLDERS)).quota, limits);
   }
 
   /** Puts the limits of the seed in place of those of the dense phase. */
   async setLimits({ limits }: Circumstances): Promise<void> {
-    const rate = { requests_per_second: REQUESTS_PER_SECOND, bytes_per_second: 8 * MIB };
-    if (limits === 'rate') await this.insist('LimitSet', { ...NAMESPACE, ...rate });
-    if (limits !== 'quota') await this.insist('FolderQuotaDelete', FOLDERS);
-    else await this.insist('QuotaSet', { ...NAMESPACE, keys: 2_500, bytes: 12 * MIB });
+    if (limits === 'rate') {
+      const rate = { requests_per_second: REQUESTS_PER_SECOND, bytes_per_second: 8 * MIB };
+      await this.#race('LimitSet', NAMESPACE, rate);
+      expectFields((await this.call('LimitList', {})).limits?.[0], rate);
+    }
+    if (limits !== 'quota') return void (await this.insist('FolderQuotaDelete', FOLDERS));
+    const quota = { keys: 2_500, bytes: 12 * MIB };
+    await this.#race('QuotaSet', NAMESPACE, quota);
+    expectFields((await this.call('QuotaGet', NAMESPACE)).quota, quota);
+  }
+
+  /** Sets each field by a request of its own, all at once. None may undo another. */
+  async #race<Name extends OperationName>(name: Name, id: RequestOf<Name>, fields: object) {
+    const requests = Object.entries(fields).map(([field, value]) => ({
+      ...id,
+      [field]: value as unknown,
+    }));
+    await Promise.all(requests.map((request) => this.insist(name, request)));
   }
 
   async removeLimits({ limits }: Circumstances): Promise<void> {
-    if (limits === 'rate') await this.insist('LimitSet', NAMESPACE);
+    const clear = ['requests_per_second', 'bytes_per_second'];
+    if (limits === 'rate') await this.insist('LimitSet', { ...NAMESPACE, clear });
     if (limits !== 'quota') return;
-    await this.insist('QuotaDelete', NAMESPACE);
+    await this.#race('QuotaSet', NAMESPACE, { keys: null, bytes: null });
     await this.insist('FolderQuotaDelete', FOLDERS);
   }
 
@@ -140,4 +162,8 @@ export class Administrator {
       expiresAtMs: lease === undefined && expiresAt ? Date.parse(expiresAt) : undefined,
     };
   }
+}
+
+function expectFields(stored: object | undefined, fields: object): void {
+  deepStrictEqual(stored, { ...stored, ...fields }, 'a set has undone another');
 }

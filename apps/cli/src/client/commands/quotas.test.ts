@@ -8,7 +8,7 @@ async function requestOf(...words: readonly string[]): Promise<unknown> {
   const command = clientCommandOf(['quota', 'set']);
   const requests: unknown[] = [];
   const call = (_: string, request: unknown) => Promise.resolve({ calls: requests.push(request) });
-  const session = { kv: { call }, namespace: 'own', output: { printRows: () => undefined } };
+  const session = { kv: { call }, namespace: 'own', output: { printDocument: () => undefined } };
   const given = readArguments(words, command?.options ?? {}, false);
   await command?.run(session as unknown as Session, given);
   return requests[0];
@@ -22,7 +22,7 @@ test.each([
   ['2TiB', 2 * 2 ** 40],
   ['0.1k', 102],
 ])('--bytes %s is %i', async (size, bytes) => {
-  expect(await requestOf('shop', '--bytes', size)).toEqual({ namespace: 'shop', bytes });
+  expect(await requestOf('shop', '--bytes', size)).toEqual({ namespace: 'shop', bytes, clear: [] });
 });
 
 test.each(['1.5', '1,5GB', 'GB', '5PB', '99999999TB'])('--bytes %s is refused', async (size) => {
@@ -30,7 +30,8 @@ test.each(['1.5', '1,5GB', 'GB', '5PB', '99999999TB'])('--bytes %s is refused', 
 });
 
 test('--keys 0 is a valid limit, and a quota without any limit is refused', async () => {
-  expect(await requestOf('--keys', '0')).toEqual({ namespace: 'own', keys: 0 });
+  expect(await requestOf('--keys', '0')).toEqual({ namespace: 'own', keys: 0, clear: [] });
+  expect(await requestOf('--bytes', 'none')).toEqual({ namespace: 'own', clear: ['bytes'] });
   await expect(requestOf('shop')).rejects.toThrow(/quota delete/);
 });
 
@@ -46,7 +47,7 @@ test('a row shows the usage next to each limit', () => {
 
 test('--each passes its prefix, and an empty one never sets the quota of the namespace', async () => {
   const request = await requestOf('shop', '--each', 'users/', '--keys', '1');
-  expect(request).toEqual({ namespace: 'shop', prefix: 'users/', keys: 1 });
+  expect(request).toEqual({ namespace: 'shop', prefix: 'users/', keys: 1, clear: [] });
   await expect(requestOf('shop', '--each', '', '--keys', '1')).rejects.toThrow('--each is empty');
 });
 

@@ -7,6 +7,7 @@ import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
 import type { Session } from '../session.ts';
 import { parseSize } from '../size.ts';
+import { explainOlderGateway, namedFields } from './partial-set.ts';
 
 type Quota = NonNullable<ReplyOf<'QuotaGet'>['quota']>;
 type FolderQuota = NonNullable<ReplyOf<'FolderQuotaGet'>['quota']>;
@@ -19,31 +20,43 @@ const set: ClientCommand = {
   usage: '[NAMESPACE]',
   operations: ['QuotaSet', 'FolderQuotaSet'],
   summary: 'Limits how many keys and bytes a namespace, or each of its folders, may hold',
-  details: `The command replaces both limits, so an omitted limit is removed. A quota below the current usage deletes nothing. With --each users/, the limits hold for users/ann/, users/bob/ and so on, each on its own, and tags count too. ${NAMESPACE_HELP}`,
+  details: `A limit that you leave out is kept, and none removes one. A quota below the current usage deletes nothing. With --each users/, the limits hold for users/ann/, users/bob/ and so on, each on its own, and tags count too. ${NAMESPACE_HELP}`,
   options: {
     each: { value: 'PREFIX', text: 'limit each folder below this prefix, such as users/' },
     keys: { value: 'NUMBER', text: 'maximum number of keys' },
     bytes: { value: 'SIZE', text: 'maximum total size of keys and values, such as 500MB or 1.5GB' },
   },
   async run(session, given) {
-    const [keys, size] = [given.number('keys'), given.text('bytes')];
-    if (keys === undefined && size === undefined) {
+    if (!given.has('keys') && !given.has('bytes')) {
       throw new UsageError('pass --keys, --bytes or both; kvstore quota delete removes a quota');
     }
     const request = {
       namespace: namespaceArgument(session, given),
-      ...(keys !== undefined && { keys }),
-      ...(size !== undefined && { bytes: parseSize(size, '--bytes') }),
+      ...namedFields(given, {
+        keys: ['keys', (option) => given.number(option)],
+        bytes: ['bytes', (option) => parseSize(given.text(option) ?? '', '--bytes')],
+      }),
     };
     const prefix = given.text('each');
     if (prefix !== undefined) {
-      const { quota = {} } = await session.kv.call('FolderQuotaSet', { ...request, prefix });
-      return showFolderQuotas(session, [quota]);
+      const { quota = {} } = await session.kv
+        .call('FolderQuotaSet', { ...request, prefix })
+        .catch(explainOlderGateway);
+      return isDeleted(quota) ? showDeletion(session) : showFolderQuotas(session, [quota]);
     }
-    const { quota = {} } = await session.kv.call('QuotaSet', request);
-    await show(session, [quota]);
+    const { quota = {} } = await session.kv.call('QuotaSet', request).catch(explainOlderGateway);
+    await (isDeleted(quota) ? showDeletion(session) : show(session, [quota]));
   },
 };
+
+/** The store deletes a quota when its last limit is removed. */
+function isDeleted({ keys, bytes }: Quota | FolderQuota): boolean {
+  return typeof keys !== 'number' && typeof bytes !== 'number';
+}
+
+async function showDeletion({ output }: Session): Promise<void> {
+  await output.printDocument({ deleted: true });
+}
 
 const get: ClientCommand = {
   name: 'quota get',

@@ -1,18 +1,44 @@
+import { KvError } from '@kvstore/client';
 import { readArguments } from '@kvstore/config';
 import { clientCommandOf } from '../client-commands.ts';
 import type { Session } from '../session.ts';
 
-afterEach(() => jest.restoreAllMocks());
+async function run(line: string, call: (name: string, request: unknown) => Promise<object>) {
+  const words = line.split(' ');
+  const command = clientCommandOf(words)!;
+  const session = { kv: { call }, namespace: 'own', output: { printDocument: () => undefined } };
+  const given = readArguments(words.slice(2), command.options ?? {}, false);
+  await command.run(session as unknown as Session, given);
+}
 
 test.each([
-  ['shop --key-prefix app:', /every namespace.*quotas, schemas.*--in-namespace/],
-  ['shop --key-prefix app: --in-namespace default', /^$/],
-  ['ann --role admin', /^$/],
-])('user set %s warns only of a prefix without a namespace', async (line, warning) => {
-  const stderr = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
-  const command = clientCommandOf(['user', 'set'])!;
-  const session = { kv: { call: () => ({}) }, output: { printDocument: () => undefined } };
-  const given = readArguments(line.split(' '), command.options ?? {}, false);
-  await command.run(session as unknown as Session, given);
-  expect(stderr.mock.calls.join('')).toMatch(warning);
+  ['user set a --role r --role s', { username: 'a', roles: ['r', 's'], clear: [] }],
+  ['user set a --key-prefix app:', { username: 'a', namespace_prefix: 'app:', clear: [] }],
+  ['user set a --in-namespace none', { username: 'a', namespaces: ['*'], clear: [] }],
+  [
+    'user set a --role none --key-prefix none --watches none',
+    { username: 'a', clear: ['roles', 'namespace_prefix', 'watches'] },
+  ],
+  ['limit set b --requests-per-second 5', { namespace: 'b', requests_per_second: 5, clear: [] }],
+  ['limit set --bytes-per-second none', { namespace: 'own', clear: ['bytes_per_second'] }],
+  ['retention set none none', { age_seconds: 0, revisions: 0 }],
+])('%s sends only what it names', async (line, expected) => {
+  const requests: unknown[] = [];
+  await run(line, (_, request) => Promise.resolve({ calls: requests.push(request) }));
+  expect(requests).toEqual([expected]);
 });
+
+test.each([
+  ['user set a --role none --role r', 'cannot be combined'],
+  ['limit set b', 'none removes a limit'],
+])('%s is refused', async (line, reason) => {
+  await expect(run(line, () => Promise.resolve({}))).rejects.toThrow(reason);
+});
+
+test.each(['user set a --watches 1', 'limit set --bytes-per-second 1', 'quota set --keys 1'])(
+  '%s explains the refusal of a gateway that would lift the other limits',
+  async (line) => {
+    const refusal = new KvError('INVALID_ARGUMENT', 'The body has no field "clear".');
+    await expect(run(line, () => Promise.reject(refusal))).rejects.toThrow('older than 0.7.0');
+  },
+);

@@ -2,15 +2,14 @@
  * Commands for users, roles and rate limits. A password is never passed as an argument, because
  * every process on the machine could read it.
  */
-import { conflictingOptionsError, UsageError } from '@kvstore/config';
+import { type Arguments, conflictingOptionsError, UsageError } from '@kvstore/config';
 import { DecodeError, decodeLine } from '@kvstore/std';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
 import { readText } from '../store-token.ts';
+import { explainOlderGateway, namedFields } from './partial-set.ts';
 import { namespaceArgument } from './quotas.ts';
-
-const USER_LIMIT_OPTIONS = ['requests-per-second', 'bytes-per-second', 'watches'] as const;
 
 /** The namespace is a positional argument, like a user name. The default is `--namespace`. */
 const setLimit: ClientCommand = {
@@ -19,7 +18,7 @@ const setLimit: ClientCommand = {
   operations: ['LimitSet'],
   summary: 'Sets the rate limits of a namespace, for all clients together on each gateway',
   details:
-    'The command replaces both limits, so an omitted limit is removed. NAMESPACE defaults to the value of --namespace.',
+    'A limit that you leave out is kept, and none removes one. NAMESPACE defaults to the value of --namespace.',
   options: {
     'requests-per-second': {
       value: 'NUMBER',
@@ -33,27 +32,37 @@ const setLimit: ClientCommand = {
   async run(session, given) {
     const { kv, output } = session;
     const namespace = namespaceArgument(session, given);
-    const reply = await kv.call('LimitSet', {
-      namespace,
-      // Here and in `user set`, 0 means no limit.
-      requests_per_second: given.number('requests-per-second') ?? 0,
-      bytes_per_second: given.number('bytes-per-second') ?? 0,
-    });
-    await output.printDocument({ ...reply });
+    const rates = rateFields(given);
+    if (!Object.values(rates).some(([option]) => given.has(option))) {
+      throw new UsageError(
+        'pass --requests-per-second, --bytes-per-second or both; the value none removes a limit',
+      );
+    }
+    const request = { namespace, ...namedFields(given, rates) };
+    const { limit, ...reply } = await kv.call('LimitSet', request).catch(explainOlderGateway);
+    await output.printDocument({ ...limit, ...reply });
   },
 };
+
+function rateFields(given: Arguments) {
+  const number = (option: string) => given.number(option);
+  return {
+    requests_per_second: ['requests-per-second', number],
+    bytes_per_second: ['bytes-per-second', number],
+  } as const;
+}
 
 const setUser: ClientCommand = {
   name: 'user set',
   usage: 'USERNAME',
   operations: ['UserSet'],
   details:
-    "Pass all of the user's roles and options each time: an omitted key prefix or limit is removed.",
+    'An option that you leave out keeps its value. The value none removes the roles, the key prefix, the restriction to namespaces or a limit.',
   options: {
-    role: { value: 'NAME', text: 'a role of the user; may be repeated', isRepeatable: true },
+    role: { value: 'NAME', text: 'all roles of the user; may be repeated', isRepeatable: true },
     method: {
       value: 'NAME',
-      text: 'authentication method: password (the default), certificate, jwt or ldap',
+      text: 'authentication method: password (the default of a new user), certificate, jwt or ldap',
     },
     'new-password-file': {
       value: 'FILE',
@@ -61,11 +70,11 @@ const setUser: ClientCommand = {
     },
     'key-prefix': {
       value: 'TEXT',
-      text: 'restricts the roles to keys with this prefix, in every namespace unless --in-namespace is given',
+      text: 'restricts the roles to keys with this prefix; a new prefix holds in the namespace default, unless the user has namespaces',
     },
     'in-namespace': {
       value: 'NAME',
-      text: 'restricts the roles to this namespace; may be repeated',
+      text: "restricts the roles to this namespace; may be repeated; '*' is all namespaces",
       isRepeatable: true,
     },
     'requests-per-second': { value: 'NUMBER', text: 'limit on requests by this user, per gateway' },
@@ -78,29 +87,29 @@ const setUser: ClientCommand = {
   async run({ kv, output }, given) {
     const [username = ''] = given.words;
     const file = given.text('new-password-file');
-    const method = given.text('method') ?? 'password';
-    if (file !== undefined && method !== 'password') {
+    const method = given.text('method');
+    if (file !== undefined && method !== undefined && method !== 'password') {
       throw conflictingOptionsError('--new-password-file', `--method ${method}`);
     }
-    const limits = USER_LIMIT_OPTIONS.map((name) => [
-      name.replaceAll('-', '_'),
-      given.number(name) ?? 0,
-    ]);
-    const reply = await kv.call('UserSet', {
-      ...Object.fromEntries(limits),
-      username,
-      roles: [...given.all('role')],
-      auth_method: method,
-      namespace_prefix: given.text('key-prefix') ?? '',
-      namespaces: [...given.all('in-namespace')],
-      password: file === undefined ? '' : await readPassword(file),
+    const { clear, ...fields } = namedFields(given, {
+      roles: ['role', (option) => given.all(option)],
+      namespace_prefix: ['key-prefix', (option) => given.text(option)],
+      namespaces: ['in-namespace', (option) => given.all(option)],
+      ...rateFields(given),
+      watches: ['watches', (option) => given.number(option)],
     });
-    if (given.has('key-prefix') && !given.has('in-namespace')) {
-      notice(
-        `${username} has this prefix in every namespace. If the user may write, it can bypass quotas, schemas and rate limits of a namespace by using a new namespace: add --in-namespace NAME to prevent that`,
-      );
-    }
-    await output.printDocument({ ...reply });
+    const request = {
+      username,
+      ...fields,
+      // Clearing `namespaces` would restrict a user with a key prefix to the namespace `default`.
+      ...(clear.includes('namespaces') && { namespaces: ['*'] }),
+      clear: clear.filter((field) => field !== 'namespaces'),
+      ...(method !== undefined && { auth_method: method }),
+      ...(file !== undefined && { password: await readPassword(file) }),
+    };
+    const { user, ...reply } = await kv.call('UserSet', request).catch(explainOlderGateway);
+    const namespaces = user?.namespaces?.length ? user.namespaces : ['*'];
+    await output.printDocument({ ...user, namespaces, ...reply });
   },
 };
 

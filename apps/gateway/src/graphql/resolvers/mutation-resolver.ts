@@ -91,7 +91,11 @@ export class MutationResolver {
     @Args() { input }: MutationArgs['setRetention'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'SetRetention'>> {
-    return context.run('SetRetention', input);
+    const clear = [
+      ...(input.ageSeconds === 0 ? ['age_seconds'] : []),
+      ...(input.revisions === 0 ? ['revisions'] : []),
+    ];
+    return context.run('SetRetention', { ...input, clear });
   }
 
   @Mutation()

@@ -10,9 +10,9 @@ export const folderQuotaSet: OperationCases = {
   route: 'PUT /api/v1/admin/folder-quotas/{namespace}',
   ...ONE,
   cases: {
-    'it replaces both limits': [
+    'it changes only the limits that it names': [
       { ask: { ...id, keys: 10, bytes: 16 }, reply: { quota: { ...id, keys: 10, bytes: 16 } } },
-      { ask: { ...id, keys: 5 }, reply: { quota: { ...id, keys: 5 } } },
+      { ask: { ...id, keys: 5 }, reply: { quota: { ...id, keys: 5, bytes: 16 } } },
     ],
     'it needs a limit, and a prefix that ends with a slash': [
       { ask: id, reply: 'INVALID_ARGUMENT', says: /keys or bytes/ },

@@ -8,7 +8,7 @@ export const quotaSet: OperationCases = {
   route: 'PUT /api/v1/admin/quotas/{namespace}',
   ...ONE,
   cases: {
-    'it answers with the usage, and replaces both limits': [
+    'it answers with the usage, and changes only the limits that it names': [
       { put: 'a', value: '123', namespace },
       { put: 'elsewhere' },
       {
@@ -17,7 +17,12 @@ export const quotaSet: OperationCases = {
           quota: { namespace, keys: 10, bytes: 16, used_keys: 1, used_bytes: 4, used_percent: 25 },
         },
       },
-      { ask: { namespace, keys: 10 }, reply: { quota: { used_bytes: 4, used_percent: 10 } } },
+      { ask: { namespace, keys: 20 }, reply: { quota: { keys: 20, bytes: 16, used_percent: 25 } } },
+      { ask: { namespace, clear: ['bytes'] }, reply: { quota: { keys: 20, used_percent: 5 } } },
+      {
+        ask: { namespace, clear: ['keys'] },
+        reply: { quota: { warning: expect.stringContaining('no longer exists') as string } },
+      },
     ],
     'a quota below the usage is accepted, and says so': [
       { put: 'a', namespace },

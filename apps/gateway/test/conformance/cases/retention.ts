@@ -2,6 +2,7 @@ import type { OperationCases } from '../case.ts';
 
 const MINUTE_MS = 60_000;
 const DAY = { age_seconds: 86_400, revisions: 1_000_000 };
+const ANY_NUMBER = { revisions: 0, clear: ['revisions'] };
 
 export const retention: OperationCases = {
   method: 'Retention',
@@ -26,7 +27,7 @@ export const setRetention: OperationCases = {
       { put: 'a' },
       { passMs: 5 * MINUTE_MS },
       { put: 'a' },
-      { ask: { age_seconds: 600, revisions: 0 }, reply: { age_seconds: 600, revision: 3 } },
+      { ask: { age_seconds: 600, ...ANY_NUMBER }, reply: { age_seconds: 600, revision: 3 } },
       {
         ask: { age_seconds: 120, revisions: 9 },
         reply: { age_seconds: 120, revisions: 9, oldest: 1, revision: 3 },
@@ -39,12 +40,18 @@ export const setRetention: OperationCases = {
     'all of it can be kept': [
       { put: 'a' },
       { put: 'a' },
-      { ask: { age_seconds: 0, revisions: 0 }, reply: { revision: 2 } },
+      {
+        ask: { age_seconds: 0, revisions: 0, clear: ['age_seconds', 'revisions'] },
+        reply: { revision: 2 },
+      },
+    ],
+    'a limit that is left out is not lifted': [
+      { ask: { age_seconds: 600 }, reply: 'INVALID_ARGUMENT', says: /revisions/ },
     ],
     'two minutes are kept at least': [
-      { ask: { age_seconds: 119, revisions: 0 }, reply: 'INVALID_ARGUMENT', says: /119.*120/ },
-      { ask: { age_seconds: -1, revisions: 0 }, reply: 'INVALID_ARGUMENT' },
-      { ask: { age_seconds: 9_007_199_254_741, revisions: 0 }, reply: 'INVALID_ARGUMENT' },
+      { ask: { age_seconds: 119, ...ANY_NUMBER }, reply: 'INVALID_ARGUMENT', says: /119.*120/ },
+      { ask: { age_seconds: -1, ...ANY_NUMBER }, reply: 'INVALID_ARGUMENT' },
+      { ask: { age_seconds: 9_007_199_254_741, ...ANY_NUMBER }, reply: 'INVALID_ARGUMENT' },
     ],
   },
 };

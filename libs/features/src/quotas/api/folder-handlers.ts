@@ -13,9 +13,9 @@ import {
   FOLDER_QUOTA_KIND,
   folderQuotaId,
 } from '../apply/folders/folder-quota.ts';
-import { encodeQuotaLimits, usedPercent } from '../apply/quota.ts';
+import { usedPercent } from '../apply/quota.ts';
 import { PERCENT_MAX } from './quota-status.ts';
-import { definitionsOf, limitsOf, readWhenCounted } from './setting.ts';
+import { changeLimits, definitionsOf, DELETED_WARNING, readWhenCounted } from './setting.ts';
 
 const PREFIX_BYTES_MAX = 255;
 
@@ -59,11 +59,19 @@ export const folderQuotaHandlers: Pick<Handlers, Operation> = {
     // Permissions are written with these, and a quota for such a literal prefix would limit nobody.
     if (/\*|\$\{/.test(id.name))
       refuseField('prefix takes no * or ${claim}: to limit each users/NAME/, set it to users/');
-    const limits = limitsOf(request);
     const time = new TimeLeft(context.timeoutMs);
-    const body = encodeQuotaLimits(limits);
-    const done = await definitionsOf(context).set(id, body, undefined, context.timeoutMs);
-    if (isFailure(done)) return done;
+    const limits = await changeLimits(id, request, time, context);
+    if (limits === undefined) {
+      return {
+        quota: {
+          namespace: id.namespace,
+          prefix: id.name,
+          counting: false,
+          warning: DELETED_WARNING,
+        },
+      };
+    }
+    if (isFailure(limits)) return limits;
     const found = await readWhenCounted(id, isCounting, time, context);
     if (typeof found === 'string') {
       return { quota: { namespace: id.namespace, prefix: id.name, ...limits, warning: found } };

@@ -5,9 +5,12 @@
  */
 import { failure, isFailure } from '@kvstore/contract';
 import { type Handlers, validatedNamespace, TimeLeft } from '@kvstore/service';
-import { decodeQuota, encodeQuotaLimits, QUOTA_KIND, quotaId } from '../apply/quota.ts';
+import { decodeQuota, QUOTA_KIND, quotaId } from '../apply/quota.ts';
 import { quotaDocument } from './quota-status.ts';
-import { definitionsOf, limitsOf, readWhenCounted } from './setting.ts';
+import { changeLimits, definitionsOf, DELETED_WARNING, readWhenCounted } from './setting.ts';
+
+/** Usage is counted only while there is a quota. */
+const NO_USAGE = { used_keys: 0, used_bytes: 0, upload_bytes: 0, used_percent: 0, counting: false };
 
 export const quotaHandlers: Pick<Handlers, `Quota${'List' | 'Get' | 'Set' | 'Delete'}`> = {
   QuotaList: async (_request, context) => {
@@ -30,12 +33,12 @@ export const quotaHandlers: Pick<Handlers, `Quota${'List' | 'Get' | 'Set' | 'Del
 
   QuotaSet: async (request, context) => {
     const id = quotaId(validatedNamespace(request));
-    const limits = limitsOf(request);
-    const definitions = definitionsOf(context);
     const time = new TimeLeft(context.timeoutMs);
-    // No expected version is passed, so any existing quota is replaced.
-    const done = await definitions.set(id, encodeQuotaLimits(limits), undefined, context.timeoutMs);
-    if (isFailure(done)) return done;
+    const limits = await changeLimits(id, request, time, context);
+    if (limits === undefined) {
+      return { quota: { namespace: id.namespace, ...NO_USAGE, warning: DELETED_WARNING } };
+    }
+    if (isFailure(limits)) return limits;
     const found = await readWhenCounted(id, (each) => decodeQuota(each).isCounting, time, context);
     return typeof found === 'string'
       ? { quota: { namespace: id.namespace, ...limits, warning: found } }

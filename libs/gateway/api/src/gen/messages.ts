@@ -363,6 +363,8 @@ export interface SetRetentionRequest {
   readonly age_seconds: number;
   /** The maximum number of past revisions to keep. 0 means no limit. */
   readonly revisions: number;
+  /** The limits to remove: "age_seconds", "revisions". Over gRPC, a limit that is 0 must be listed here. */
+  readonly clear: readonly string[];
 }
 
 export interface SetRetentionResponse {
@@ -1498,13 +1500,12 @@ export interface Quota {
 
 export interface QuotaSetRequest {
   readonly namespace: string;
-  /** The maximum number of keys in the namespace. 0 allows no keys. Default: no limit. */
+  /** The maximum number of keys in the namespace. 0 allows no keys. Default: unchanged. */
   readonly keys: number | undefined;
-  /**
-   * The maximum total size of keys and values, in bytes. Default: no limit. At least one of `keys` and `bytes` is
-   * required.
-   */
+  /** The maximum total size of keys and values, in bytes. Default: unchanged. */
   readonly bytes: number | undefined;
+  /** The limits to remove: "keys", "bytes". In JSON, null does the same. A quota with no limit left is deleted. */
+  readonly clear: readonly string[];
 }
 
 export interface QuotaSetResponse {
@@ -1572,13 +1573,12 @@ export interface FolderQuotaSetRequest {
   readonly namespace: string;
   /** The prefix of the folders, such as "users/". It ends with a slash. */
   readonly prefix: string;
-  /** The maximum number of keys in a folder. 0 allows no keys. Default: no limit. */
+  /** The maximum number of keys in a folder. 0 allows no keys. Default: unchanged. */
   readonly keys: number | undefined;
-  /**
-   * The maximum total size of the keys, values and tags in a folder, in bytes. Default: no limit. At least one of
-   * `keys` and `bytes` is required.
-   */
+  /** The maximum total size of the keys, values and tags in a folder, in bytes. Default: unchanged. */
   readonly bytes: number | undefined;
+  /** The limits to remove: "keys", "bytes". In JSON, null does the same. A quota with no limit left is deleted. */
+  readonly clear: readonly string[];
 }
 
 export interface FolderQuotaSetResponse {
@@ -2867,6 +2867,11 @@ export interface RoleSetRequest {
   readonly role: string;
   /** The permissions of the role, such as "kvstore:read", or "kvstore:list:app:*" for keys that begin with "app:". */
   readonly permissions: readonly string[];
+  /**
+   * If false, the role must be new. If true, it must exist. Otherwise the call fails with CONDITION_FAILED. Default: no
+   * check.
+   */
+  readonly if_exists: boolean | undefined;
 }
 
 export interface RoleSetResponse {
@@ -2906,37 +2911,61 @@ export interface LimitListResponse {
 
 export interface LimitSetRequest {
   readonly namespace: string;
-  /** The maximum number of key reads and writes per second in the namespace, at each gateway. 0 means no limit. */
+  /** The maximum number of key reads and writes per second in the namespace, at each gateway. Default: unchanged. */
   readonly requests_per_second: number;
-  /** The maximum bytes of values written to the namespace per second, at each gateway. 0 means no limit. */
+  /** The maximum bytes of values written to the namespace per second, at each gateway. Default: unchanged. */
   readonly bytes_per_second: number;
+  /** The limits to remove: "requests_per_second", "bytes_per_second". In JSON, 0 or null does the same. */
+  readonly clear: readonly string[];
 }
 
 export interface LimitSetResponse {
   readonly access_revision: number;
+  /** The limits of the namespace after the change. */
+  readonly limit: Limit | undefined;
 }
 
 export interface UserSetRequest {
   readonly username: string;
+  /** All roles of the user. Default: unchanged. */
   readonly roles: readonly string[];
-  /** The user's authentication method: "password" (the default), "certificate", "jwt" or "ldap". */
+  /**
+   * The user's authentication method: "password", "certificate", "jwt" or "ldap". Default: unchanged, and "password"
+   * for a new user.
+   */
   readonly auth_method: string;
-  /** The key prefix that the user's roles are restricted to, if any. */
+  /** The key prefix that the user's roles are restricted to. Default: unchanged. */
   readonly namespace_prefix: string;
-  /** The namespaces in which the user's roles apply. Empty means all namespaces. */
+  /**
+   * The namespaces in which the user's roles apply, or ["*"] for all. Default: unchanged, and all for a new user. But a
+   * user without a list of namespaces who gets a new `namespace_prefix` is restricted to "default".
+   */
   readonly namespaces: readonly string[];
-  /** The maximum number of requests per second that the user may send to each gateway. 0 means no limit. */
+  /** The maximum number of requests per second that the user may send to each gateway. Default: unchanged. */
   readonly requests_per_second: number;
-  /** The maximum bytes of values per second that the user may write through each gateway. 0 means no limit. */
+  /** The maximum bytes of values per second that the user may write through each gateway. Default: unchanged. */
   readonly bytes_per_second: number;
-  /** The maximum number of watches that the user may have open at each gateway. 0 means no limit. */
+  /** The maximum number of watches that the user may have open at each gateway. Default: unchanged. */
   readonly watches: number;
-  /** The user's password, 8 to 1,024 bytes. Default: the current password is kept. */
+  /** The user's password, 8 to 1,024 bytes. Default: unchanged. */
   readonly password: string;
+  /**
+   * The fields to remove: "roles", "namespace_prefix", "namespaces", "requests_per_second", "bytes_per_second",
+   * "watches". In JSON, null, 0 or an empty value does the same. Without its namespaces, a user with a key prefix is
+   * restricted to "default".
+   */
+  readonly clear: readonly string[];
+  /**
+   * If false, the user must be new. If true, it must exist. Otherwise the call fails with CONDITION_FAILED. Default: no
+   * check.
+   */
+  readonly if_exists: boolean | undefined;
 }
 
 export interface UserSetResponse {
   readonly access_revision: number;
+  /** The user after the change. */
+  readonly user: User | undefined;
 }
 
 export interface UserDeleteRequest {

@@ -223,6 +223,7 @@ const WorkLimitSetResponse = message('WorkLimitSetResponse', [
 const SetRetentionRequest = message('SetRetentionRequest', [
   ['age_seconds', 1, 'int64', 'required'],
   ['revisions', 2, 'uint64', 'required'],
+  ['clear', 3, 'text', 'list'],
 ]);
 const SetRetentionResponse = message('SetRetentionResponse', [
   ['age_seconds', 1, 'int64', 'one'],
@@ -811,6 +812,7 @@ const QuotaSetRequest = message('QuotaSetRequest', [
   ['namespace', 1, 'text', 'required'],
   ['keys', 2, 'uint64', 'optional'],
   ['bytes', 3, 'uint64', 'optional'],
+  ['clear', 4, 'text', 'list'],
 ]);
 const QuotaSetResponse = message('QuotaSetResponse', [
   ['quota', 1, Quota, 'optional'],
@@ -852,6 +854,7 @@ const FolderQuotaSetRequest = message('FolderQuotaSetRequest', [
   ['prefix', 2, 'text', 'required'],
   ['keys', 3, 'uint64', 'optional'],
   ['bytes', 4, 'uint64', 'optional'],
+  ['clear', 5, 'text', 'list'],
 ]);
 const FolderQuotaSetResponse = message('FolderQuotaSetResponse', [
   ['quota', 1, FolderQuota, 'optional'],
@@ -1526,6 +1529,7 @@ const RoleListResponse = message('RoleListResponse', [
 const RoleSetRequest = message('RoleSetRequest', [
   ['role', 1, 'text', 'required'],
   ['permissions', 2, 'text', 'list'],
+  ['if_exists', 3, 'bool', 'optional'],
 ]);
 const RoleSetResponse = message('RoleSetResponse', [
   ['access_revision', 1, 'uint64', 'one'],
@@ -1557,9 +1561,11 @@ const LimitSetRequest = message('LimitSetRequest', [
   ['namespace', 1, 'text', 'required'],
   ['requests_per_second', 2, 'uint32', 'one'],
   ['bytes_per_second', 3, 'uint64', 'one'],
+  ['clear', 4, 'text', 'list'],
 ]);
 const LimitSetResponse = message('LimitSetResponse', [
   ['access_revision', 1, 'uint64', 'one'],
+  ['limit', 2, Limit, 'optional'],
 ]);
 const UserSetRequest = message('UserSetRequest', [
   ['username', 1, 'text', 'required'],
@@ -1571,9 +1577,12 @@ const UserSetRequest = message('UserSetRequest', [
   ['bytes_per_second', 7, 'uint64', 'one'],
   ['watches', 8, 'uint32', 'one'],
   ['password', 9, 'text', 'one'],
+  ['clear', 10, 'text', 'list'],
+  ['if_exists', 11, 'bool', 'optional'],
 ]);
 const UserSetResponse = message('UserSetResponse', [
   ['access_revision', 1, 'uint64', 'one'],
+  ['user', 2, User, 'optional'],
 ]);
 const UserDeleteRequest = message('UserDeleteRequest', [
   ['username', 1, 'text', 'required'],
@@ -2002,8 +2011,8 @@ export const operations = {
   } as Operation<messages.AuditAnchorsRequest, messages.AuditAnchorsResponse>,
   /**
    * Limits how many keys and bytes a namespace may hold. A write that would grow the namespace beyond a limit fails
-   * with QUOTA_EXCEEDED. The call replaces both limits. A quota below the present usage is accepted, and deletes
-   * nothing.
+   * with QUOTA_EXCEEDED. A limit that the request does not name is kept. A quota below the present usage is accepted,
+   * and deletes nothing.
    */
   QuotaSet: {
     name: 'QuotaSet',
@@ -2039,7 +2048,7 @@ export const operations = {
   /**
    * Limits how many keys and bytes each folder below a prefix may hold. With the prefix "users/", the keys below
    * "users/ann/" are one folder. A write that would grow a folder beyond a limit fails with QUOTA_EXCEEDED. The call
-   * replaces both limits, and deletes nothing.
+   * keeps a limit that it does not name, and deletes no keys.
    */
   FolderQuotaSet: {
     name: 'FolderQuotaSet',
@@ -2494,7 +2503,10 @@ export const operations = {
     request: LimitListRequest,
     reply: LimitListResponse,
   } as Operation<messages.LimitListRequest, messages.LimitListResponse>,
-  /** Sets the rate limits of a namespace. They apply per gateway, to all clients together. 0 removes a limit. */
+  /**
+   * Sets the rate limits of a namespace. They apply per gateway, to all clients together. A limit that the request
+   * does not name is kept.
+   */
   LimitSet: {
     name: 'LimitSet',
     path: '/kvstore.v1.KVStore/LimitSet',
@@ -2503,8 +2515,8 @@ export const operations = {
     reply: LimitSetResponse,
   } as Operation<messages.LimitSetRequest, messages.LimitSetResponse>,
   /**
-   * Creates or replaces a user. If no password is given, the current one is kept. Once a user exists, every request
-   * needs credentials, so the first user must be an administrator: it needs the permission cluster:access.
+   * Creates a user, or changes the fields that the request names. Once a user exists, every request needs credentials,
+   * so the first user must be an administrator: it needs the permission cluster:access.
    */
   UserSet: {
     name: 'UserSet',

@@ -4,6 +4,7 @@
  * as a hint. A value of the wrong type is rejected too. Throws `FieldError`.
  */
 import { nearestName } from '@kvstore/std';
+import { withEmptyFieldsCleared } from '../clearable-fields.ts';
 import { FieldError } from '../field-error.ts';
 import { newMessage } from '../protobuf/decode-message.ts';
 import type { FieldSchema, MessageSchema, ScalarKind } from '../schema.ts';
@@ -26,7 +27,8 @@ export function decodeJson<M>(
   value: unknown,
   nonBodyFields = NO_NAMES,
 ): M {
-  return decodeObject(schema, value, '', nonBodyFields) as M;
+  const fields = isObject(value) ? withEmptyFieldsCleared(schema, value) : value;
+  return decodeObject(schema, fields, '', nonBodyFields) as M;
 }
 
 /**

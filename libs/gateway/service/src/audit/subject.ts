@@ -7,6 +7,7 @@
  * administrative ones. `deniedKeysOf` reads a batch's output instead of its input.
  */
 import type { DefinitionKinds } from '@kvstore/state-machine';
+import { USER_LIMIT_NAMES } from '../access/access-document.ts';
 import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';
 import { decodeKey } from '../operations/entry.ts';
 import type { DeleteInput, GetInput, PutInput } from '../operations/operation.ts';
@@ -62,6 +63,7 @@ const ADMINISTRATIVE_TEXTS: ReadonlySet<string> = new Set([
   'auth_method',
   'namespace_prefix',
   'namespaces',
+  'clear',
   'id',
   'time',
   'backup',
@@ -101,6 +103,7 @@ function oneKey({ namespace, key }: { namespace: string; key: Uint8Array }): Sub
  */
 export function administrativeSubjectOf(input: object, kinds: DefinitionKinds): Subject {
   const fields = Object.entries(input).filter(([field, value]) => {
+    if ('clear' in input && isUnnamed(field, value)) return false;
     const isListedText =
       ADMINISTRATIVE_TEXTS.has(field) ||
       kinds.all.some(({ audit }) => audit.textFields.includes(field));
@@ -109,6 +112,15 @@ export function administrativeSubjectOf(input: object, kinds: DefinitionKinds): 
   });
   if ('password' in input && input.password) fields.push(['password_set', true]);
   return { parameters: objectUnlessEmpty(fields) };
+}
+
+/**
+ * Whether a request with `clear` leaves this field as it is. Recording the field would make it look
+ * removed.
+ */
+function isUnnamed(field: string, value: unknown): boolean {
+  if (Array.isArray(value)) return value.length === 0;
+  return value === 0 && USER_LIMIT_NAMES.some((name) => name === field);
 }
 
 /**

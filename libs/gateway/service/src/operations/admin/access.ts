@@ -5,7 +5,7 @@
  *
  * `WhoAmI` is here too. That operation only describes the caller.
  */
-import type { Draft, RequestOf, User as ShownUser } from '@kvstore/api';
+import { CLEARABLE_FIELDS, type Draft, type RequestOf, type User as ShownUser } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import {
   conditionFailed,
@@ -21,14 +21,17 @@ import {
   decodeDocument,
   documentFault,
   encodeDocument,
+  type NamespaceLimit,
   NO_DOCUMENT,
   type User,
 } from '../../access/access-document.ts';
 import { ALL_LOGINS, assignsRoles, lockoutOf, mapsGroups } from '../../access/logins.ts';
 import { storedRole, warningsOfRole, writtenRole } from '../../access/rights/written-role.ts';
+import { changedUser, type UserChange } from '../../access/user-change.ts';
 import { DEFAULT_NAMESPACE } from '../../kv/kv-input.ts';
 import { refuseField } from '../fields.ts';
 import { failureOfRejection } from '../../kv/rejection.ts';
+import { namedChanges } from '../named-changes.ts';
 import type { Handlers, OperationContext } from '../operation.ts';
 import { TimeLeft } from '../time-left.ts';
 
@@ -54,12 +57,13 @@ export const accessHandlers = {
     if (isFailure(stored)) return stored;
     return { roles: stored.document.roles.map(writtenRole), access_revision: stored.revision };
   },
-  RoleSet: async ({ role: name, permissions }, context) => {
+  RoleSet: async ({ role: name, permissions, if_exists }, context) => {
     const requestedRole = { name, permissions };
-    const result = await editRulesAndGetRevision(context, ({ roles, ...rest }) => ({
-      ...rest,
-      roles: [...roles.filter((role) => role.name !== name), storedRole(requestedRole)],
-    }));
+    const result = await editRulesAndGetRevision(context, ({ roles, ...rest }) => {
+      const others = roles.filter((role) => role.name !== name);
+      const refusal = checkExistence(`the role ${name}`, others.length < roles.length, if_exists);
+      return refusal ?? { ...rest, roles: [...others, storedRole(requestedRole)] };
+    });
     return isFailure(result) ? result : { ...result, warnings: warningsOfRole(requestedRole) };
   },
   RoleDelete: async ({ role: name }, context) =>
@@ -82,14 +86,19 @@ export const accessHandlers = {
     };
   },
   UserSet: async (request, context) => {
-    const password_hash = await validateAndHashPassword(request.password);
-    return editRulesAndGetRevision(context, ({ users, ...rest }) => {
-      const { username } = request;
-      const before = users.find((user) => user.username === username);
-      // A request without a password keeps the user's current one.
-      const user = userOf(request, password_hash ?? before?.password_hash);
+    const { username, if_exists } = request;
+    const change = await userChangeOf(request);
+    let user: User | undefined;
+    const result = await editRulesAndGetRevision(context, ({ users, ...rest }) => {
+      const before = users.find((each) => each.username === username);
+      const refusal =
+        checkExistence(`the user ${username}`, before !== undefined, if_exists) ??
+        (before && checkUserChange(before, change));
+      if (refusal !== undefined) return refusal;
+      user = changedUser(before, change);
       return { ...rest, users: [...users.filter((each) => each !== before), user] };
     });
+    return isFailure(result) ? result : { ...result, user: user && withoutPasswordHash(user) };
   },
   UserDelete: async ({ username }, context) => {
     const result = await editRules(context, (document) => {
@@ -107,18 +116,29 @@ export const accessHandlers = {
     if (isFailure(stored)) return stored;
     return { limits: stored.document.limits ?? [], access_revision: stored.revision };
   },
-  LimitSet: async ({ namespace, ...given }, context) =>
-    editRulesAndGetRevision(context, ({ limits = [], ...rest }) => {
-      // A rate of 0 means no limit. If both rates are 0, the namespace's entry is removed.
-      const { requests_per_second: requests, bytes_per_second: bytes } = given;
-      const limit = {
+  LimitSet: async (request, context) => {
+    const { namespace } = request;
+    const changes = namedChanges(request, CLEARABLE_FIELDS.LimitSetRequest);
+    if (Object.keys(changes).length === 0) {
+      refuseField(
+        'requests_per_second or bytes_per_second is required: to remove a limit, list it in clear',
+      );
+    }
+    let limit: NamespaceLimit = { namespace };
+    const result = await editRulesAndGetRevision(context, ({ limits = [], ...rest }) => {
+      const before = limits.find((each) => each.namespace === namespace);
+      const { requests_per_second: requests, bytes_per_second: bytes } = { ...before, ...changes };
+      limit = {
         namespace,
-        ...(requests > 0 && { requests_per_second: requests }),
-        ...(bytes > 0 && { bytes_per_second: bytes }),
+        ...(requests !== undefined && { requests_per_second: requests }),
+        ...(bytes !== undefined && { bytes_per_second: bytes }),
       };
-      const others = limits.filter((each) => each.namespace !== namespace);
-      return { ...rest, limits: requests + bytes === 0 ? others : [...others, limit] };
-    }),
+      const others = limits.filter((each) => each !== before);
+      const hasLimit = requests !== undefined || bytes !== undefined;
+      return { ...rest, limits: hasLimit ? [...others, limit] : others };
+    });
+    return isFailure(result) ? result : { ...result, limit };
+  },
 } satisfies Partial<Handlers>;
 
 /** Like `editRules`, but returns only the revision of the rules. */
@@ -231,22 +251,41 @@ async function validateAndHashPassword(password: string): Promise<string | undef
   return fault === undefined ? hashPassword(password) : refuseField(`password ${fault}`);
 }
 
-/** Fields that the request does not set are left out of the document. */
-function userOf(request: RequestOf<'UserSet'>, hash: string | undefined): User {
-  const { username, roles, auth_method: method, namespace_prefix: prefix, namespaces } = request;
-  const { requests_per_second: requests, bytes_per_second: bytes, watches } = request;
-  const auth_method = (method || 'password') as AuthMethod;
+async function userChangeOf(request: RequestOf<'UserSet'>): Promise<UserChange> {
+  const { username, auth_method: method, password } = request;
+  const changes = namedChanges(request, CLEARABLE_FIELDS.UserSetRequest);
+  const hash = await validateAndHashPassword(password);
+  const usesPassword = method === '' || method === 'password';
   return {
     username,
-    roles,
-    auth_method,
-    ...(prefix !== '' && { namespace_prefix: prefix }),
-    ...(namespaces.length > 0 && { namespaces }),
-    ...(requests > 0 && { requests_per_second: requests }),
-    ...(bytes > 0 && { bytes_per_second: bytes }),
-    ...(watches > 0 && { watches }),
-    ...(hash !== undefined && auth_method === 'password' && { password_hash: hash }),
+    ...changes,
+    ...(method !== '' && { auth_method: method as AuthMethod }),
+    ...(hash !== undefined && usesPassword && { password_hash: hash }),
   };
+}
+
+/** Refuses a change of an existing user that would not have the effect that its sender expects. */
+function checkUserChange(before: User, change: UserChange): Failure | undefined {
+  const { username, auth_method: method = before.auth_method, ...others } = change;
+  if (change.password_hash !== undefined && method !== 'password') {
+    const detail = `Nothing was changed: the user ${username} logs in by ${method}. To give it a password, also set its method to password (auth_method, or --method).`;
+    return failure('INVALID_ARGUMENT', detail);
+  }
+  // Over gRPC, an empty list of roles looks like this, and the user would silently keep its roles.
+  const namesNothing = method === before.auth_method && Object.keys(others).length === 0;
+  if (!namesNothing || before.roles.length === 0) return undefined;
+  const detail = `The request changes nothing about the user ${username}. To remove its roles, list roles in clear, or pass --role none.`;
+  return failure('INVALID_ARGUMENT', detail);
+}
+
+/** `expected` is the request's `if_exists`. */
+function checkExistence(
+  subject: string,
+  exists: boolean,
+  expected: boolean | undefined,
+): Failure | undefined {
+  if (expected === undefined || expected === exists) return undefined;
+  return conflictFailure('mismatch', `${subject} ${exists ? 'already exists' : 'does not exist'}`);
 }
 
 function withoutPasswordHash({ password_hash: _, ...user }: User): Draft<ShownUser> {

@@ -2,7 +2,7 @@
  * How much history is kept: `Retention` reads it, `SetRetention` changes it, `Compact` drops
  * history now.
  */
-import type { Draft, RetentionResponse } from '@kvstore/api';
+import { CLEARABLE_FIELDS, type Draft, type RetentionResponse } from '@kvstore/api';
 import { describeHold, LINEARIZABLE, newestStorageOf } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import { HISTORY_AGE_MS_MIN, type RetentionStatus } from '@kvstore/state-machine';
@@ -10,6 +10,7 @@ import { isCount } from '@kvstore/std';
 import { DEFAULT_NAMESPACE } from '../../kv/kv-input.ts';
 import { failedAfterChange } from '../after-change.ts';
 import { refuseField, revisionOf } from '../fields.ts';
+import { namedChanges } from '../named-changes.ts';
 import type { Handler } from '../operation.ts';
 import { QueryRun } from '../query-run.ts';
 
@@ -26,6 +27,13 @@ export const retention: Handler<'Retention'> = async (_request, { client, timeou
 
 export const setRetention: Handler<'SetRetention'> = async (request, context) => {
   const { kv, principal, timeoutMs } = context;
+  const limits = CLEARABLE_FIELDS.SetRetentionRequest;
+  const changes = namedChanges(request, limits);
+  // The command replaces the whole rule, so a request has to name both limits.
+  const missing = limits.find((name) => !(name in changes));
+  if (missing !== undefined) {
+    refuseField(`${missing} is required: give it a value, or list it in clear for no limit`);
+  }
   const { age_seconds: age, revisions } = request;
   const ageMs = age * 1_000;
   if (ageMs !== 0 && ageMs < HISTORY_AGE_MS_MIN) {
