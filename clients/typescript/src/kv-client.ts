@@ -4,6 +4,7 @@
  * Each method documents a feature, and delegates to its folder. DESIGN.md follows a call from here to the socket.
  */
 /// <reference lib="esnext.disposable" preserve="true" />
+import { withOnlyNamespace } from './calls/only-namespace.ts';
 import { CallContext } from './calls/call-context.ts';
 import { writesIn } from './collections/collection-writes.ts';
 import { Collection } from './collections/collection.ts';
@@ -90,6 +91,8 @@ export class KvClient implements AsyncDisposable {
   readonly #connection: Connection;
   #context: CallContext;
   #borrower: Borrower | undefined;
+  /** Undefined if the program has not named a namespace, so that its keys are in `default`. */
+  #chosenNamespace: string | undefined;
 
   static {
     contextOf = (client) => client.#context;
@@ -105,6 +108,7 @@ export class KvClient implements AsyncDisposable {
       endpoints instanceof Connection ? endpoints : new Connection([endpoints].flat(), options);
     const { pipeline, credentials } = this.#connection;
     this.#context = new CallContext(pipeline, options.namespace ?? 'default', credentials);
+    this.#chosenNamespace = options.namespace;
   }
 
   /** The namespace of this client's keys. */
@@ -130,6 +134,7 @@ export class KvClient implements AsyncDisposable {
       throw invalid('withToken needs a token, or a function that returns one');
     const client = this.namespace(this.#context.namespace);
     client.#context = this.#context.withCredentials(Credentials.of(token));
+    client.#chosenNamespace = this.#chosenNamespace;
     client.#sampleClock = this.#sampleClock;
     client.#borrower = new Borrower();
     return client;
@@ -442,13 +447,21 @@ export class KvClient implements AsyncDisposable {
     );
   }
 
-  /** Calls any API operation by name, with the fields from the API reference. */
+  /**
+   * Calls any API operation by name, with the fields from the API reference. On a client that was
+   * given a namespace, `SinkAdd`, `Changes` and `HotKeys` cover only that one, unless the request has
+   * `only_namespace`.
+   */
   call<Name extends OperationName>(
     name: Name,
     request: RequestOf<Name>,
     options: CallOptions = {},
   ): Promise<ReplyOf<Name>> {
-    return this.#context.call(name, request, options);
+    return this.#context.call(
+      name,
+      withOnlyNamespace(name, request, this.#chosenNamespace),
+      options,
+    );
   }
 
   /**

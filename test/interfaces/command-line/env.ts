@@ -24,11 +24,7 @@ export function testEnv(session: Session): void {
   });
 
   test('lock and env name the cause', async () => {
-    await Promise.all([
-      kv.put('job', 'data'),
-      kv.put('app/path', '/nowhere'),
-      kv.put('app2/secret', ''),
-    ]);
+    await Promise.all([kv.put('job', 'data'), kv.put('app/path', '/nowhere')]);
     const waiting = kvstore('lock job --wait 100ms -- true');
     expect(waiting.code).toBe(3);
     expect(waiting.notices).toMatch(
@@ -36,9 +32,17 @@ export function testEnv(session: Session): void {
     );
     const { code, notices } = kvstore('env app -- true');
     expect(code).toBe(127);
-    expect(notices).toMatch(
-      /also matches app2\/secret.*\n.*PATH, which the key app\/path has replaced/,
-    );
+    expect(notices).toMatch(/PATH, which the key app\/path has replaced/);
+  });
+
+  test('a prefix that names a folder ends at the folder', async () => {
+    const keys = ['web/own', 'web2/secret', 'web-old/secret', 'web.secret', 'dotted.own'];
+    await Promise.all(keys.map((key) => kv.put(key, 'from-the-store')));
+    const variables = (prefix: string) =>
+      kvstore(['env', prefix, '--', 'sh', '-c', 'env | grep from-the-store$']);
+    expect(variables('web').out).toBe('OWN=from-the-store\n');
+    expect(variables('dotted.').out).toBe('OWN=from-the-store\n');
+    expect(variables('dotted').notices).toMatch(/no keys in the folder dotted\/.*dotted\.own/);
   });
 
   linuxTest('variables that are too large are refused in one line', async () => {

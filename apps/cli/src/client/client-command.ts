@@ -49,6 +49,9 @@ export interface ClientCommand {
 export const STORE_WIDE_NAMESPACE_HELP =
   'only this namespace; default: all namespaces (with --prefix: KVSTORE_NAMESPACE, then default)';
 
+/** The `namespaceHelp` of commands that cover all namespaces unless one is chosen. */
+export const ONLY_NAMESPACE_HELP = 'only this namespace; default: KVSTORE_NAMESPACE, then all';
+
 /** The summary defaults to the first sentence of the first operation's comment, without the full stop. */
 export function summaryOf({ summary, operations: [first] }: ClientCommand): string {
   if (summary !== undefined) return summary;

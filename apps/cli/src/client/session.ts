@@ -54,6 +54,8 @@ export class Session {
   readonly kv: KvClient;
   readonly output: Output;
   readonly namespace: string;
+  /** The namespace of `--namespace` or KVSTORE_NAMESPACE, if either is set. */
+  readonly chosenNamespace: string | undefined;
   /**
    * Rejects if no address has ever answered, and each has no server or a refused certificate: a
    * user should not wait for a server that was never started. Never rejects with `--timeout`.
@@ -74,14 +76,16 @@ export class Session {
     // freeing space.
     const fetch = timeout === undefined ? failFast(baseFetch, endpoints.length, reject) : baseFetch;
     this.output = new Output(args.text('output'));
-    this.namespace = args.text('namespace') ?? (process.env['KVSTORE_NAMESPACE'] || 'default');
+    this.chosenNamespace =
+      args.text('namespace') ?? (process.env['KVSTORE_NAMESPACE'] || undefined);
+    this.namespace = this.chosenNamespace ?? 'default';
     const token = tokenSource(args);
     this.#endpoints = endpoints;
     this.#options = {
       fetch,
       ...(token && { token }),
       ...(webSocket && { WebSocket: webSocket }),
-      namespace: this.namespace,
+      ...(this.chosenNamespace !== undefined && { namespace: this.chosenNamespace }),
       ...(timeout !== undefined && { timeout: durationOf(timeout) }),
       retryWhenFull: timeout !== undefined,
     };

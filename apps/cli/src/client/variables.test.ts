@@ -30,14 +30,10 @@ test('two keys with the same variable name, and data that a variable cannot hold
 });
 
 test.each([
-  ['app', ['app/a', 'app2/secret'], 'also matches app2/secret, which becomes _2_SECRET'],
-  ['app', ['app2/secret'], 'also matches app2/secret'],
-  ['app', ['app-old/secret', 'app/a'], 'also matches app-old/secret'],
   ['app/', [], 'there are no keys below "app/"'],
   ['app/', ['app/'], 'there are no keys below "app/"'],
   ['app/', ['app/a', 'app/-'], 'app/- is left out'],
-  ['app', ['app/a', 'app/b/c'], undefined],
-  ['app', ['app.a', 'app:b'], undefined],
+  ['app/', ['app/a', 'app/b/c'], undefined],
   ['app_', ['app_a'], undefined],
   ['', ['a', 'b/c'], undefined],
 ])('the prefix %j with the keys %j warns: %s', (prefix, keys, warning) => {

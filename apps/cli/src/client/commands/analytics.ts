@@ -2,7 +2,7 @@
 import type { ReplyOf } from '@kvstore/client';
 import { sizeText } from '@kvstore/std';
 import { notice } from '../../terminal.ts';
-import type { ClientCommand } from '../client-command.ts';
+import { type ClientCommand, ONLY_NAMESPACE_HELP } from '../client-command.ts';
 
 const REVISION = { value: 'N', text: 'as of this revision' };
 const ROWS_DEFAULT = 20;
@@ -76,17 +76,17 @@ const aggregate: ClientCommand = {
 
 const top: ClientCommand = {
   name: 'top',
-  namespaceHelp: 'only this namespace; default: all namespaces',
+  namespaceHelp: ONLY_NAMESPACE_HELP,
   usage: '',
   operations: ['HotKeys'],
   summary: 'Shows the keys that were read and written most in the last minute',
   details:
     'Each gateway counts its own requests: list all gateways in --endpoints to get the totals. ' +
-    'Under load the figures are estimates. Without --namespace, all namespaces are covered.',
+    'Under load the figures are estimates. Without --namespace and KVSTORE_NAMESPACE, all namespaces are covered.',
   options: { limit: { value: 'N', text: `rows: ${ROWS_DEFAULT} by default, at most 100` } },
   async run(session, given) {
     const limit = given.number('limit', 1) ?? ROWS_DEFAULT;
-    const request = { limit, only_namespace: given.text('namespace') ?? '' };
+    const request = { limit, only_namespace: session.chosenNamespace ?? '' };
     await session.refuseUnrelatedEndpoints();
     const clients = session.clientOfEachEndpoint();
     const results = await Promise.allSettled(clients.map(([, kv]) => kv.call('HotKeys', request)));

@@ -124,7 +124,11 @@ function checkRequest(name: ApiOperation, request: object, given: Arguments): vo
   if (namespace !== undefined && (!operationHasNamespace(name) || name === 'Restore')) {
     throw new UsageError(`--namespace has no effect: ${name} has no namespace field`);
   }
-  if (namespace !== undefined && 'namespace' in request && request.namespace !== namespace) {
+  const fields = request as { readonly namespace?: unknown; readonly only_namespace?: unknown };
+  if (
+    namespace !== undefined &&
+    (fields.namespace ?? fields.only_namespace ?? namespace) !== namespace
+  ) {
     throw conflictingOptionsError(`--namespace ${namespace}`, 'another namespace in the request');
   }
   const { request: schema, routes } = name === 'Watch' ? streamOf(name) : operationOf(name);

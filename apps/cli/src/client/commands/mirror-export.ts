@@ -14,6 +14,9 @@ import { lacksField } from './earlier-release.ts';
 
 type Change = NonNullable<ReplyOf<'Changes'>['changes']>[number];
 
+/** A region's lost writes are those of the whole store, whatever namespace the client has. */
+const ALL_NAMESPACES = { only_namespace: '' } as const;
+
 /**
  * Yields the changes from revision `from` on. As its cursor (`after`), the feed accepts a revision,
  * the id of a change, or a page's `next`. The cursor advances with each change, so that `withLargeValue`
@@ -22,7 +25,7 @@ type Change = NonNullable<ReplyOf<'Changes'>['changes']>[number];
 export async function* changesFrom(kv: KvClient, from: number): AsyncGenerator<Row, void> {
   let after = String(from - 1);
   for (;;) {
-    const page = await kv.call('Changes', { after }).catch(explainCompaction);
+    const page = await kv.call('Changes', { ...ALL_NAMESPACES, after }).catch(explainCompaction);
     for (const change of page.changes ?? []) {
       // Skip leased keys, which are never copied to another region.
       if (!change.lease)
@@ -70,7 +73,12 @@ function skipValueOnOldGateway(change: Change, error: unknown): Row {
 }
 
 async function readValueFromFeed(kv: KvClient, { id }: Change, after: string) {
-  const { changes = [] } = await kv.call('Changes', { after, limit: 1, large_value: true });
+  const { changes = [] } = await kv.call('Changes', {
+    ...ALL_NAMESPACES,
+    after,
+    limit: 1,
+    large_value: true,
+  });
   return changes.find((change) => change.id === id && !change.omitted_bytes);
 }
 

@@ -1,7 +1,7 @@
 /** Commands that start a program: with keys as variables, or while holding a lock. */
 import { type Arguments, type Options, UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
-import { type Entry, KvError, millisecondsOf } from '@kvstore/client';
+import { type Entry, type KvClient, KvError, millisecondsOf } from '@kvstore/client';
 import { isLinux } from '@kvstore/system';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
@@ -27,10 +27,12 @@ const env: ClientCommand = {
   operations: [],
   summary: 'Starts a program with keys as its environment variables',
   details:
-    "The name of a variable is the part of the key after PREFIX, in capitals; characters other than letters, digits and _ become _. Below app/, the key app/db/url is DB_URL. Two keys that map to the same name are an error. The key PREFIX itself is left out. Signals are forwarded to the program, and the command exits with the program's exit code.",
+    "A PREFIX that ends with a letter or digit is a folder: app means app/. The name of a variable is the part of the key after PREFIX, in capitals; characters other than letters, digits and _ become _. Below app/, the key app/db/url is DB_URL. Two keys that map to the same name are an error. The key PREFIX itself is left out. Signals are forwarded to the program, and the command exits with the program's exit code.",
   wordsAllowedEmpty: () => ['PREFIX'],
-  async run({ kv }, { words: [prefix = ''], program }) {
+  async run({ kv }, { words: [typedPrefix = ''], program }) {
+    const prefix = /[\p{L}\p{M}\p{N}]$/u.test(typedPrefix) ? `${typedPrefix}/` : typedPrefix;
     const entries = await Array.fromAsync(kv.list(prefix, { omitLarge: true }));
+    if (entries.length === 0 && prefix !== typedPrefix) await refuseOtherSeparator(kv, typedPrefix);
     const variables = await variablesOf(prefix, entries);
     for (const warning of prefixWarningsOf(prefix, entries)) notice(warning);
     try {
@@ -52,9 +54,24 @@ const env: ClientCommand = {
 };
 
 /**
- * Returns a warning for each of these cases: no key has the prefix; a key yields no variable name;
- * the prefix also matches keys outside the intended folder.
+ * Throws if the folder is empty, but other keys begin with its name, as `app.url` does for `app`.
+ * The program would otherwise start without the variables that were meant.
  */
+async function refuseOtherSeparator(kv: KvClient, folder: string): Promise<void> {
+  try {
+    for await (const key of kv.keys(folder)) {
+      if (key === folder) continue;
+      throw new CommandError(
+        `there are no keys in the folder ${folder}/. If keys such as ${key} are meant, end the prefix with their separator, as in ${folder}. or ${folder}_`,
+      );
+    }
+  } catch (error) {
+    // A user may have the right to list only the folder.
+    if (!KvError.is(error, 'PERMISSION_DENIED')) throw error;
+  }
+}
+
+/** Returns a warning if no key has the prefix, or if a key yields no variable name. */
 export function prefixWarningsOf(prefix: string, entries: readonly Entry[]): readonly string[] {
   const suffixes = entries
     .map(({ key }) => key.slice(prefix.length))
@@ -62,31 +79,10 @@ export function prefixWarningsOf(prefix: string, entries: readonly Entry[]): rea
   if (suffixes.length === 0) {
     return [`there are no keys below ${JSON.stringify(prefix)}, so no variables are set`];
   }
-  const warnings: string[] = [];
   const namelessSuffix = suffixes.find((suffix) => variableNameOf(suffix) === '');
-  if (namelessSuffix !== undefined) {
-    warnings.push(`${prefix}${namelessSuffix} is left out: it does not map to a variable name`);
-  }
-  const accidentalSuffix = findAccidentalMatch(prefix, suffixes);
-  if (accidentalSuffix !== undefined) {
-    warnings.push(
-      `the prefix ${prefix} also matches ${prefix}${accidentalSuffix}, which becomes ${variableNameOf(accidentalSuffix)}: write ${prefix}/ for that folder alone`,
-    );
-  }
-  return warnings;
-}
-
-/**
- * The prefix `app` may be meant for the folder `app/`, but also matches `apple`. Returns the suffix
- * of the first such key: `le`.
- */
-function findAccidentalMatch(prefix: string, suffixes: readonly string[]): string | undefined {
-  const endsWithLetterOrDigit = /[\p{L}\p{N}]$/u.test(prefix);
-  if (!endsWithLetterOrDigit) return undefined;
-  const folderHasKeys = suffixes.some((suffix) => suffix.startsWith('/'));
-  if (folderHasKeys) return suffixes.find((suffix) => !suffix.startsWith('/'));
-  // The keys may use another separator, as in `app.url`, so only a longer word is suspicious.
-  return suffixes.find((suffix) => /^[\p{L}\p{N}]/u.test(suffix));
+  return namelessSuffix === undefined
+    ? []
+    : [`${prefix}${namelessSuffix} is left out: it does not map to a variable name`];
 }
 
 /** The Linux limit for `NAME=value`, including the terminating NUL. */

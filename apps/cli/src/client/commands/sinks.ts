@@ -1,11 +1,11 @@
 /**
- * Commands for sinks and the change feed. Like a restore, they cover all namespaces unless
- * `--namespace` or a prefix is given.
+ * Commands for sinks and the change feed. They cover all namespaces unless one is chosen, or a
+ * prefix is given.
  */
 import type { ReplyOf } from '@kvstore/client';
 import type { Arguments } from '@kvstore/config';
 import { notice } from '../../terminal.ts';
-import { STORE_WIDE_NAMESPACE_HELP, type ClientCommand } from '../client-command.ts';
+import { ONLY_NAMESPACE_HELP, type ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
 import { secondsOf, type Session } from '../session.ts';
 
@@ -13,11 +13,11 @@ type Sink = NonNullable<ReplyOf<'SinkGet'>['sink']>;
 
 const PREFIX = { value: 'PREFIX', text: 'only keys with this prefix' };
 const ALL_NAMESPACES_HELP =
-  'Without --namespace and --prefix, the changes of all namespaces are included.';
+  'Without --namespace, KVSTORE_NAMESPACE and --prefix, the changes of all namespaces are included. --prefix alone means the namespace default.';
 
 const add: ClientCommand = {
   name: 'sink add',
-  namespaceHelp: STORE_WIDE_NAMESPACE_HELP,
+  namespaceHelp: ONLY_NAMESPACE_HELP,
   usage: 'NAME DESTINATION',
   operations: ['SinkAdd'],
   summary: 'Delivers changes to a webhook, JetStream, Kafka or a reader that pulls',
@@ -85,7 +85,7 @@ const resume: ClientCommand = {
 
 const changes: ClientCommand = {
   name: 'changes',
-  namespaceHelp: STORE_WIDE_NAMESPACE_HELP,
+  namespaceHelp: ONLY_NAMESPACE_HELP,
   usage: '',
   operations: ['Changes'],
   printsTables: false,
@@ -130,15 +130,9 @@ export const sinkCommands: readonly ClientCommand[] = [
   changes,
 ];
 
-function rangeOf({ namespace }: Session, given: Arguments) {
+function rangeOf({ chosenNamespace }: Session, given: Arguments) {
   const prefix = given.text('prefix') ?? '';
-  const isSingleNamespace = prefix !== '' || given.has('namespace');
-  if (!isSingleNamespace && process.env['KVSTORE_NAMESPACE']) {
-    notice(
-      'warning: all namespaces are included, regardless of KVSTORE_NAMESPACE: use --namespace to select one',
-    );
-  }
-  return { only_namespace: isSingleNamespace ? namespace : '', prefix };
+  return { only_namespace: chosenNamespace ?? (prefix === '' ? '' : 'default'), prefix };
 }
 
 async function show({ output }: Session, sinks: readonly Sink[]): Promise<void> {
