@@ -307,12 +307,12 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     for (const role of roles)
       await kv.call('RoleSet', { role, permissions: [`kvstore:read:of-${role}/*`] });
     await page.goTo('Cluster', 'Roles');
-    await page.shows(/1–25 of 30 .* team-9 \S+ Delete team-10 /);
+    await page.shows(/1–25 of 30 .* team-9 \S+ Edit Delete team-10 /);
     await page.click('Next roles');
     await page.shows('26–30 of 30');
     await page.look('roles-paged');
     await page.fill('Filter roles', 'OF-team-7');
-    await page.shows(/Actions team-7 \S+ Delete Role /);
+    await page.shows(/Actions team-7 \S+ Edit Delete New role /);
     for (const role of roles) await kv.call('RoleDelete', { role });
   });
 
@@ -385,6 +385,8 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.fill('Prefix', 'bill/');
     await page.click('Add');
     await page.shows('billing pull default/bill/* no reader');
+    await page.shows('The sink billing is added.');
+    expect([await page.valueOf('Name'), await page.valueOf('Prefix')]).toEqual(['', '']);
     await page.look('sinks-no-reader');
     await kv.call('Changes', { sink: 'billing' });
     await page.shows('billing pull default/bill/* running');
@@ -459,7 +461,8 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
       await page.fill('Role', role);
       await page.fill('All permissions', permissions);
       await page.click('Save role');
-      await page.shows(`The role ${role} was saved.`);
+      await page.shows(`The role ${role} was created with ${permissions}.`);
+      expect(await page.valueOf('All permissions')).toBe('');
     };
     const logIn = async (user: string, password: string): Promise<void> => {
       await page.fill('User (leave empty for a token)', user);
@@ -488,7 +491,8 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
 
     const admin = new KvClient(gateway, { user: { username: 'ann', password: 'wörd for ann' } });
     const shop = { username: 'shop', password: 'word for shop', namespace_prefix: 'app:' };
-    await admin.call('UserSet', { ...shop, roles: ['reader'] });
+    await page.goTo('Cluster', 'Roles');
+    await manageUsers(page, admin, shop);
     await page.goTo('Data', 'Keys');
     await page.click('Log out');
     await logIn(shop.username, shop.password);
@@ -524,3 +528,58 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.shows('app:a 1 key folder app:b/ 0 keys folder');
   });
 });
+
+/** Creates `shop` with the role `reader`, and changes it in each way. `admin` is the user ann. */
+async function manageUsers(
+  page: ConsolePage,
+  admin: KvClient,
+  shop: { readonly password: string; readonly namespace_prefix: string },
+): Promise<void> {
+  const saveUser = async (username: string): Promise<void> => {
+    await page.fill('User', username);
+    await page.fill('New password', 'the first password');
+    await page.fill('All roles', 'admin');
+    await page.fill('Key prefix', shop.namespace_prefix);
+    await page.click('Save user');
+  };
+  await saveUser('shop');
+  await page.shows(
+    'The user shop was created. Roles: admin. Key prefix: app:. Namespaces: default.',
+  );
+  for (const label of ['User', 'New password', 'All roles', 'Key prefix']) {
+    expect(await page.valueOf(label)).toBe('');
+  }
+  await saveUser('ann');
+  await page.shows('the user ann already exists');
+  await page.fill('Role', 'admin');
+  await page.fill('All permissions', 'cluster:access');
+  await page.click('Save role');
+  await page.shows('the role admin already exists');
+
+  await page.click('Edit user shop');
+  // This also shows that ann still has her password.
+  await admin.call('UserSet', { username: 'shop', watches: 50 });
+  await page.fill('All roles', 'no-such-role');
+  await page.click('Save');
+  await page.shows('"no-such-role", which does not exist');
+  await page.look('user-edit');
+  await page.fill('All roles', 'reader');
+  await page.click('Save');
+  await page.shows('The user shop was changed. Roles: reader (was admin).');
+
+  await page.click('Change password of shop');
+  await page.fill('New password', shop.password);
+  await page.look('user-password');
+  await page.click('Save');
+  await page.shows('The password of shop was changed.');
+  const { users } = await admin.call('UserList', {});
+  expect(users?.at(-1)).toMatchObject({ roles: ['reader'], namespace_prefix: 'app:', watches: 50 });
+
+  await page.click('Edit role reader');
+  await page.fill('All permissions', 'kvstore:read:app:* kvstore:list');
+  await page.click('Save');
+  await page.shows(
+    'The role reader was changed. Added: kvstore:read:app:*. Removed: kvstore:read.',
+  );
+  await page.look('roles-changed');
+}

@@ -15,7 +15,7 @@ const EDITOR = `document.querySelector('.editor')?.shadowRoot.querySelector('.cm
 const field = (label: string): string =>
   label === 'Value'
     ? EDITOR
-    : `[...document.querySelectorAll('label')].find((each) =>
+    : `[...(document.querySelector('dialog[open]') ?? document).querySelectorAll('label')].find((each) =>
     each.firstChild.textContent === ${JSON.stringify(label)})?.control`;
 
 export class ConsolePage {

@@ -29,8 +29,8 @@ export function MembersView({ session: { kv, access } }: { session: Session }) {
   const action = useAction(list.reload);
   const { leader, members } = list.value?.members ?? {};
   const mayChange = hasPermission(access, 'cluster:write');
-  const runChange = (call: () => Promise<unknown>, notice: string): void =>
-    action.run(() => call().then(() => notice));
+  const runChange = (call: () => Promise<unknown>, notice: string, onSuccess?: () => void): void =>
+    action.run(() => call().then(() => notice), onSuccess);
   const stateOf = (node?: string) => memberStates?.find((each) => each.node === node);
   const checkCanStop = (node: string): void =>
     action.run(async () => {
@@ -126,10 +126,11 @@ export function MembersView({ session: { kv, access } }: { session: Session }) {
             The voter with the highest priority becomes the leader after staying in sync for 30 s.
           </p>
           <Form
-            onSubmit={({ node = '', priority }) =>
+            onSubmit={({ node = '', priority }, clear) =>
               runChange(
                 () => kv.call('MemberPriority', { node, priority: Number(priority) }),
                 `The priority of ${node} is ${priority}.`,
+                clear,
               )
             }
           >
@@ -148,10 +149,11 @@ export function MembersView({ session: { kv, access } }: { session: Session }) {
             <code>kvstore start --join</code> start a node and add it in one step.
           </p>
           <Form
-            onSubmit={({ added: node = '' }) =>
+            onSubmit={({ added: node = '' }, clear) =>
               runChange(
                 () => kv.call('MemberAdd', { node }, CHANGE_OPTIONS),
                 `${node} was added. It becomes a voter once it has caught up.`,
+                clear,
               )
             }
           >

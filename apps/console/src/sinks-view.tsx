@@ -46,8 +46,8 @@ export function SinksView({ session: { kv, access } }: { session: Session }) {
   const { destinations = [] } = list.value ?? {};
   const sinks = list.value?.sinks?.map((sink) => ({ ...sink, state: stateOf(sink) }));
   const mayChange = hasPermission(access, 'cluster:write');
-  const change = (call: () => Promise<unknown>, notice: string): void =>
-    action.run(() => call().then(() => notice));
+  const change = (call: () => Promise<unknown>, notice: string, onSuccess?: () => void): void =>
+    action.run(() => call().then(() => notice), onSuccess);
   const actionsOf = (name: string, state: string | undefined) => {
     const isStopped = state === 'paused' || state === 'denied';
     const [label, operation] = isStopped
@@ -122,11 +122,12 @@ export function SinksView({ session: { kv, access } }: { session: Session }) {
             delivers only the keys that you have permission to read.
           </p>
           <Form
-            onSubmit={({ name = '', destination = '', start, ...others }) =>
+            onSubmit={({ name = '', destination = '', start, ...others }, clear) =>
               change(
                 () =>
                   kv.call('SinkAdd', { name, destination, snapshot: start === 'keys', ...others }),
-                `${name} is added.`,
+                `The sink ${name} is added.`,
+                clear,
               )
             }
           >

@@ -10,7 +10,7 @@ import { KeysView } from './keys/keys-view.tsx';
 import { LocksView } from './locks-view.tsx';
 import { MembersView } from './members-view.tsx';
 import { hasPermission } from './permissions.ts';
-import { RolesView } from './roles-view.tsx';
+import { RolesView } from './access/roles-view.tsx';
 import { SchemasView } from './schemas/schemas-view.tsx';
 import { SeriesView } from './series-view.tsx';
 import type { Permission, Session } from './session.ts';

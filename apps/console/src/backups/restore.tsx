@@ -20,6 +20,12 @@ export function RestoreForm({ session: { kv }, backups = [], onStarted }: Restor
   const [point, setPoint] = useState('');
   // The request that is waiting for the user's confirmation, if any.
   const [request, setRequest] = useState<Request>();
+  // Counts the restores that were started. Each gives a new, empty form.
+  const [started, setStarted] = useState(0);
+  const clear = (): void => {
+    setPoint('');
+    setStarted(started + 1);
+  };
   const action = useAction(onStarted);
   const askToConfirm = ({
     at,
@@ -42,7 +48,7 @@ export function RestoreForm({ session: { kv }, backups = [], onStarted }: Restor
   return (
     <section aria-label="Restore">
       <h2>Restore</h2>
-      <Form onSubmit={askToConfirm}>
+      <Form key={started} onSubmit={askToConfirm}>
         <Select
           label="Restore to"
           name="point"
@@ -73,7 +79,7 @@ export function RestoreForm({ session: { kv }, backups = [], onStarted }: Restor
         <ConfirmDialog
           text={questionOf(request)}
           answer="restore"
-          onConfirm={() => action.run(() => start(request))}
+          onConfirm={() => action.run(() => start(request), clear)}
           onClose={() => setRequest(undefined)}
         />
       )}

@@ -25,9 +25,11 @@ const TYPES = [
 
 export function AddIndex({
   session: { kv, access },
+  onAdded,
   onClose,
 }: {
   session: Session;
+  onAdded: (notice: string) => void;
   onClose: () => void;
 }) {
   // The form starts with the user's first namespace, and the shortest prefix that the user may
@@ -41,6 +43,7 @@ export function AddIndex({
     const { namespace = '', name = '', prefix = '', unique } = form;
     const fields = fieldNumbers.map((n) => fieldOf(form[`type${n}`], form[`field${n}`]));
     await kv.call('IndexAdd', { namespace, name, prefix, fields, unique: unique !== undefined });
+    onAdded(`The index ${name} was added.`);
     onClose();
   };
   return (

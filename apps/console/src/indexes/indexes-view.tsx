@@ -91,7 +91,9 @@ function IndexListing({ session, search }: { session: Session; search: Search })
           New index
         </button>
       )}
-      {isAdding && <AddIndex session={session} onClose={() => setAdding(false)} />}
+      {isAdding && (
+        <AddIndex session={session} onAdded={action.report} onClose={() => setAdding(false)} />
+      )}
       <PagedTable
         noun="indexes"
         textsOf={({ prefix, fields = [] }) => [prefix, ...fields]}

@@ -35,7 +35,11 @@ export function Badge({ level, children }: { level: string; children: ComponentC
 }
 
 interface FormProps {
-  readonly onSubmit: (fields: Readonly<Record<string, string>>) => void;
+  /**
+   * A form that saves something calls `clear` once it has succeeded, so that no input is carried
+   * over into the next save.
+   */
+  readonly onSubmit: (fields: Readonly<Record<string, string>>, clear: () => void) => void;
   readonly stacked?: boolean;
   readonly children: ComponentChildren;
 }
@@ -46,7 +50,9 @@ export function Form({ onSubmit, stacked, children }: FormProps) {
       class={stacked ? 'stacked' : 'row'}
       onSubmit={(event) => {
         event.preventDefault();
-        onSubmit(Object.fromEntries(new FormData(event.currentTarget)) as Record<string, string>);
+        const form = event.currentTarget;
+        const fields = Object.fromEntries(new FormData(form)) as Record<string, string>;
+        onSubmit(fields, () => form.reset());
       }}
     >
       {children}

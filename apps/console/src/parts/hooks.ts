@@ -60,19 +60,22 @@ export interface Action {
   readonly error: unknown;
   readonly isRunning: boolean;
   /** Runs one action at a time: a second click is ignored. */
-  readonly run: (work: () => Promise<string | void>) => void;
+  readonly run: (work: () => Promise<string | void>, onSuccess?: () => void) => void;
+  /** Shows the result of work that has succeeded elsewhere, such as in a dialog. */
+  readonly report: (notice: string) => void;
 }
 
 /** `onFinished` is called when an action has finished, whether it succeeded or failed. */
 export function useAction(onFinished?: () => void): Action {
   const [state, setState] = useState<{ notice?: string | undefined; error?: unknown }>({});
   const isRunning = useRef(false);
-  const run = async (work: () => Promise<string | void>): Promise<void> => {
+  const run = async (work: () => Promise<string | void>, onSuccess?: () => void): Promise<void> => {
     if (isRunning.current) return;
     isRunning.current = true;
     setState({});
     try {
       setState({ notice: (await work()) ?? undefined });
+      onSuccess?.();
     } catch (error) {
       setState({ error });
     }
@@ -84,6 +87,10 @@ export function useAction(onFinished?: () => void): Action {
     notice,
     error,
     isRunning: isRunning.current,
-    run: (work) => void run(work).catch(reportError),
+    run: (work, onSuccess) => void run(work, onSuccess).catch(reportError),
+    report: (result) => {
+      setState({ notice: result });
+      onFinished?.();
+    },
   };
 }

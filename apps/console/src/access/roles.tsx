@@ -1,0 +1,96 @@
+/** The table of roles, and the form that creates one. */
+import type { KvClient, ReplyOf } from '@kvstore/client';
+import { ActionOutcome, ConfirmButton, Field, Form } from '../parts/controls.tsx';
+import { useAction } from '../parts/hooks.ts';
+import type { Fields } from '../parts/links.ts';
+import { PagedTable } from '../parts/paged-table.tsx';
+import { parsePermissions } from '../permissions.ts';
+import { describeRoleChange } from './changes.ts';
+import { EditButton } from './edit-button.tsx';
+
+type Role = NonNullable<ReplyOf<'RoleList'>['roles']>[number];
+
+interface RolesProps {
+  readonly kv: KvClient;
+  readonly roles: readonly Role[] | undefined;
+  readonly onChanged: () => void;
+}
+
+export function Roles({ kv, roles, onChanged }: RolesProps) {
+  const action = useAction(onChanged);
+  const create = async ({ role = '', permissions: text }: Fields): Promise<string> => {
+    const permissions = parsePermissions(text);
+    const { warnings = [] } = await kv.call('RoleSet', { role, permissions, if_exists: false });
+    return [`The role ${role} was created with ${permissions.join(' ')}.`, ...warnings].join(' ');
+  };
+  const edit = async ({ name: role = '', permissions: before = [] }: Role, fields: Fields) => {
+    const permissions = parsePermissions(fields['permissions']);
+    const { warnings = [] } = await kv.call('RoleSet', { role, permissions, if_exists: true });
+    action.report([describeRoleChange(role, before, permissions), ...warnings].join(' '));
+  };
+  const remove = async (role: string): Promise<string> => {
+    await kv.call('RoleDelete', { role });
+    return `The role ${role} was deleted.`;
+  };
+  const actionsOf = (role: Role) => {
+    const { name = '', permissions = [] } = role;
+    return (
+      <span class="row">
+        <EditButton
+          label="Edit"
+          of={`role ${name}`}
+          title={`Edit the role ${name}`}
+          onSave={(fields) => edit(role, fields)}
+        >
+          <PermissionsField defaultValue={permissions.join(' ')} />
+        </EditButton>
+        <ConfirmButton
+          label="Delete"
+          of={`role ${name}`}
+          question={`Delete the role ${name}?`}
+          onConfirm={() => action.run(() => remove(name))}
+        />
+      </span>
+    );
+  };
+  return (
+    <>
+      <PagedTable
+        noun="roles"
+        textsOf={({ permissions }) => permissions}
+        title="Roles and their permissions"
+        rows={roles}
+        idOf={({ name }) => name}
+        empty="None."
+        wraps
+        columns={[
+          ['Role', ({ name }) => name],
+          [
+            'Permissions',
+            ({ permissions = [] }) => <span class="key">{permissions.join(' ')}</span>,
+          ],
+          ['Actions', actionsOf],
+        ]}
+      />
+      <ActionOutcome of={action} />
+      <h2>New role</h2>
+      <Form onSubmit={(fields, clear) => action.run(() => create(fields), clear)}>
+        <Field label="Role" name="role" required />
+        <PermissionsField defaultValue="" />
+        <button>Save role</button>
+      </Form>
+    </>
+  );
+}
+
+function PermissionsField({ defaultValue }: { defaultValue: string }) {
+  return (
+    <Field
+      label="All permissions"
+      name="permissions"
+      placeholder="kvstore:* cluster:* backup:*"
+      defaultValue={defaultValue}
+      required
+    />
+  );
+}
