@@ -1,6 +1,6 @@
 # Adds encryption at rest to docker-compose.yml: see docs/reference/encryption.md.
-#   openssl rand -base64 32 > encryption.key
-#   openssl rand -base64 32 > backup.key
+#   (umask 077; openssl rand -base64 32 > encryption.key; openssl rand -base64 32 > backup.key)
+#   sudo chown 1000 encryption.key backup.key
 #   echo COMPOSE_FILE=docker-compose.yml:docker-compose.encryption.yml >> .env
 #   docker compose up --detach --wait
 # The keys stay on the host, outside the volumes. The user 1000 must be able to read them.

@@ -96,7 +96,7 @@ async function startNode(
     local = local.replaceAll(server, `://127.0.0.1:${await freePort()}`);
   }
   file('kvstore.yaml', local);
-  const tokenFile = /openssl rand -hex 32 > (\S+)/.exec(code)?.[1];
+  const tokenFile = /^auth_token_file: (\w+\.token)/m.exec(code)?.[1];
   if (tokenFile !== undefined) file(tokenFile, '0123456789abcdef'.repeat(4));
   const secrets = code.match(/(?<=\$\{)\w+/g)?.map((name) => [name, `whsec_${SECRET}`] as const);
   const env = {

@@ -4,7 +4,9 @@
  * Invariant: a process serves a single store for its whole life. When that store is replaced, the
  * process restarts, so that no job and no cached state passes from one store to the other.
  */
+import { mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { keepDataOutOfGit } from '@kvstore/config';
 import { StreamArchive } from '@kvstore/event-log';
 import { systemClock } from '@kvstore/lifecycle';
 import { startModules } from '@kvstore/nest-kit';
@@ -29,10 +31,14 @@ export async function startBackup(context: ServiceStart): Promise<void> {
   });
   const { lanes, metrics, subjects } = connection;
   const nodes = initialNodes(config);
+  const dataPath = join(resolve(config.dataDir), config.backupName);
+  // Backups work without this folder, and a restore reports if it is unusable.
+  await mkdir(dataPath, { recursive: true, mode: 0o700 }).catch(() => undefined);
+  keepDataOutOfGit(config.dataDir, config.backupName);
   const module = await BackupModule.register(context, {
     connection,
     nodes,
-    dataPath: join(resolve(config.dataDir), config.backupName),
+    dataPath,
     archive: (frames) =>
       new StreamArchive({
         connection: lanes.data.connection,

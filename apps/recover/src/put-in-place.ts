@@ -10,7 +10,7 @@
  */
 import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { BEFORE_RECOVERY_PREFIX, RECOVERED_FOLDER } from '@kvstore/config';
+import { BEFORE_RECOVERY_PREFIX, keepDataOutOfGit, RECOVERED_FOLDER } from '@kvstore/config';
 import { NodeDisk } from '@kvstore/disk';
 import { errorCode, StartError } from '@kvstore/lifecycle';
 import { decodeText } from '@kvstore/std';
@@ -71,6 +71,7 @@ export async function finishRecovery(
   await sync(aside);
   await sync(dataDir);
   moveOrThrow(move, ready, join(dataDir, note.folder));
+  keepDataOutOfGit(dataDir);
   await sync(dataDir);
   return note;
 }

@@ -212,6 +212,7 @@ longTest()('interrupted between any two steps, nothing starts until it is run ag
     }
     await run();
     expect(readdirSync(dataDir).toSorted()).toEqual([
+      '.gitignore',
       'before-recovery',
       FORMER_SECRET,
       'standalone',
@@ -229,6 +230,7 @@ longTest()(
     await run();
     await run();
     expect(readdirSync(dataDir).toSorted()).toEqual([
+      '.gitignore',
       'before-recovery',
       'before-recovery-2',
       FORMER_SECRET,

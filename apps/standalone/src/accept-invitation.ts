@@ -12,7 +12,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { LinkEndpoint } from '@kvstore/bus';
-import { type Config, STANDALONE_FOLDER } from '@kvstore/config';
+import { type Config, keepDataOutOfGit, STANDALONE_FOLDER } from '@kvstore/config';
 import { NodeDisk } from '@kvstore/disk';
 import { askGateway } from '@kvstore/gateway';
 import { StartError } from '@kvstore/lifecycle';
@@ -134,6 +134,7 @@ export async function tryToJoin(
   if (arrived !== undefined) return { isUnreachable: false, problem: arrived.cause };
   refuseExistingData(dataDir);
   mkdirSync(join(dataDir, node), { recursive: true, mode: 0o700 });
+  keepDataOutOfGit(dataDir, node);
   if (config.clusterSecret === undefined) {
     writeFileSync(join(dataDir, 'cluster-secret'), secret, { mode: 0o600, flush: true });
   }

@@ -107,7 +107,7 @@ function keysOf(config: DestinationOptions, isEncrypted: boolean): readonly Back
       backupEncryption === 'AES256'
         ? 'backup encryption is enabled, but there is no key'
         : 'the data is encrypted, and without backup_key its backups would be plain text',
-      'Generate a key with `openssl rand -base64 32 > backup.key`, and set KVSTORE_BACKUP_KEY_FILE=backup.key.',
+      'Generate a key with `(umask 077; openssl rand -base64 32 > backup.key)`, keep it out of git, and set KVSTORE_BACKUP_KEY_FILE=backup.key.',
     );
   }
   if (backupEncryption === 'none') {

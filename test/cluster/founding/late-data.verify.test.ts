@@ -101,7 +101,7 @@ test('a waiting node that has received data does not join another store', async 
 
   founder.start({ app: 'standalone', env: { KVSTORE_LINK_PORT: '0' } });
   await untilLogged(holder, 'another store');
-  expect(readdirSync(holder.dataDir)).toEqual([STANDALONE_FOLDER]);
+  expect(readdirSync(holder.dataDir)).toEqual(['.gitignore', STANDALONE_FOLDER]);
   expect(holder.isRunning).toBe(true);
 });
 

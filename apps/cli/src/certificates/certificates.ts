@@ -2,9 +2,13 @@
  * `kvstore certificates`: creates a certificate authority and issues certificates, for processes
  * that are started by another tool.
  */
+import { X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
+import { join } from 'node:path';
 import { Authority, type Subject } from '@kvstore/tls/authority';
 import { asksForHelp, type Options, readArguments, UsageError } from '@kvstore/config';
+import { keepOutOfGit } from '@kvstore/files';
 import { StartError } from '@kvstore/lifecycle';
 import { systemCodeOf } from '@kvstore/std';
 import { CommandError } from '../command-error.ts';
@@ -21,6 +25,7 @@ Certificates are valid for a year. Later runs renew only those that expire withi
   --to <folder>   output folder (default ./tls)
 `;
 
+const AUTHORITY = 'KVStore';
 const OPTIONS: Options = { to: { value: 'FOLDER' } };
 
 /** A certificate name is also used as a file name. X.509 limits a common name to 64 characters. */
@@ -34,7 +39,8 @@ export function certificates(words: readonly string[]): string {
   const to = given.text('to') ?? 'tls';
   const subjects = parseSubjects(given.words);
   try {
-    const authority = Authority.open(to, 'KVStore');
+    const authority = Authority.open(to, AUTHORITY);
+    keepOutOfGit(to, (name) => isIssuedFile(to, name));
     const files = subjects.map(
       (subject) => authority.ensureCertificate(subject.name, subject).certFile,
     );
@@ -44,6 +50,16 @@ export function certificates(words: readonly string[]): string {
     const code = systemCodeOf(error);
     if (code === undefined) throw error;
     throw new CommandError(`cannot use ${to} (${code}): choose another folder with --to`);
+  }
+}
+
+/** Whether the file is a certificate of this command, or its key. */
+function isIssuedFile(folder: string, name: string): boolean {
+  try {
+    const certificate = readFileSync(join(folder, name.replace(/\.key$/, '.crt')));
+    return new X509Certificate(certificate).issuer === `CN=${AUTHORITY}`;
+  } catch {
+    return false;
   }
 }
 

@@ -10,6 +10,7 @@
  * That is the output for a cluster on NATS, which this file writes. `--secure` chooses the other
  * kind of cluster, without NATS. Its code is in the folder `secure`.
  */
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   type Arguments,
@@ -20,6 +21,7 @@ import {
 } from '@kvstore/config';
 import { isSubjectToken } from '@kvstore/contract';
 import { CommandError } from '../command-error.ts';
+import { keepMachinesOutOfGit } from './git-ignore.ts';
 import { layoutNote } from './layout-note.ts';
 import { filesOf, filesOfOtherLayout } from './machine-files.ts';
 import {
@@ -99,6 +101,15 @@ export function configure(argv: readonly string[]): string {
   if (asksForHelp(argv, OPTIONS)) return HELP;
   const args = readArguments(argv, OPTIONS);
   const outputDir = args.text('to') ?? 'machines';
+  try {
+    return configureInto(outputDir, args);
+  } finally {
+    // A run that fails may have generated secrets, too.
+    if (existsSync(join(outputDir, 'secrets'))) keepMachinesOutOfGit(outputDir);
+  }
+}
+
+function configureInto(outputDir: string, args: Arguments): string {
   const previous = readPreviousRun(outputDir);
   // On the first run, `--secure` chooses a cluster without NATS. Later runs keep the kind of
   // cluster that the folder already has.

@@ -18,10 +18,16 @@ import {
   restoreFiles,
   type RestoreFilesOptions,
 } from '@kvstore/backup';
-import { RECOVERED_FOLDER, RESTORING_FOLDER, STANDALONE_FOLDER } from '@kvstore/config';
+import {
+  keepDataOutOfGit,
+  RECOVERED_FOLDER,
+  RESTORING_FOLDER,
+  STANDALONE_FOLDER,
+} from '@kvstore/config';
 import { NodeDisk } from '@kvstore/disk';
 import type { Keyring } from '@kvstore/encryption';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
+import { writeGitIgnore } from '@kvstore/files';
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
 import { acquireDirectoryLock } from '@kvstore/sqlite';
 import type { NodeId } from '@kvstore/std';
@@ -53,12 +59,14 @@ export async function restore(options: RestoreOptions): Promise<RestoredFiles> {
   const newNodeFolder = join(workFolder, STANDALONE_FOLDER);
   const lock = acquireDirectoryLock(workFolder);
   try {
+    await writeGitIgnore(workFolder);
     await sync(dataDir);
     rmSync(newNodeFolder, { recursive: true, force: true });
     const restored = await build(newNodeFolder, options);
     // Check again, because a node may have started just before `restore.new` was created.
     expectEmpty(dataDir);
     renameSync(newNodeFolder, join(dataDir, STANDALONE_FOLDER));
+    keepDataOutOfGit(dataDir);
     await sync(dataDir);
     mayRemoveWorkFolder = true;
     return restored;

@@ -16,6 +16,7 @@
 import { randomBytes } from 'node:crypto';
 import { chmodSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { keepDataOutOfGit } from '@kvstore/config';
 import { replaceFileSync } from '@kvstore/files';
 import { decodeLine } from '@kvstore/std';
 import { CommandError } from '../command-error.ts';
@@ -42,6 +43,7 @@ export class ClusterDirectory {
       const { code } = error as NodeJS.ErrnoException;
       throw new CommandError(`cannot write to ${dataDir} (${code ?? 'unknown error'})`);
     }
+    keepDataOutOfGit(dataDir);
   }
 
   /** Path of the cluster's secret, in the format that the services generate themselves. */

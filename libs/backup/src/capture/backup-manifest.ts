@@ -37,7 +37,7 @@ export async function rewrapManifestForBackup(
     throw new BackupError(
       'WRONG_KEY',
       'the store is encrypted, and there is no backup_key to encrypt its backups',
-      'Generate a key with `openssl rand -base64 32 > backup.key`, and set KVSTORE_BACKUP_KEY_FILE=backup.key.',
+      'Generate a key with `(umask 077; openssl rand -base64 32 > backup.key)`, keep it out of git, and set KVSTORE_BACKUP_KEY_FILE=backup.key.',
     );
   }
   return rewrapDataKeys(state, async (key) => {

@@ -85,26 +85,37 @@ describe('a folder', () => {
   test('unfinished files are not listed, and are deleted an hour after they are found to be a day old', async () => {
     const unfinished = join(folder.path, '.unfinished');
     mkdirSync(unfinished);
-    for (const name of ['old', 'young']) writeFileSync(join(unfinished, name), 'cut');
+    for (const name of ['.gitignore', 'old', 'young']) writeFileSync(join(unfinished, name), 'cut');
     const before = Date.now() / 1000 - 25 * 60 * 60;
-    utimesSync(join(unfinished, 'old'), before, before);
+    for (const name of ['.gitignore', 'old']) utimesSync(join(unfinished, name), before, before);
     expect(await listed(target, '')).toEqual([]);
     await target.put('c/a', partsOf('a'));
-    expect(readdirSync(unfinished)).toEqual(['old', 'young']);
+    expect(readdirSync(unfinished)).toEqual(['.gitignore', 'old', 'young']);
     await anHourLater(() => target.put('c/a', partsOf('a')));
-    expect(readdirSync(unfinished)).toEqual(['young']);
+    expect(readdirSync(unfinished)).toEqual(['.gitignore', 'young']);
     expect(await listed(target, '')).toEqual([{ path: 'c/a', bytes: 1 }]);
   });
 
   test('a process that is killed in the middle of a put leaves no object', async () => {
     await killedWhileItPuts({ folder: folder.path }, () => {
       const unfinished = join(folder.path, '.unfinished');
-      return existsSync(unfinished) && readdirSync(unfinished).length > 0;
+      return (
+        existsSync(unfinished) && readdirSync(unfinished).some((name) => name !== '.gitignore')
+      );
     });
     expect(await listed(target, '')).toEqual([]);
     await expect(contentOf(target.get('killed/a'))).rejects.toMatchObject({ code: 'NOT_FOUND' });
     await target.put('killed/a', partsOf('a'));
     expect((await contentOf(target.get('killed/a'))).toString()).toBe('a');
+  });
+
+  test('an earlier history gets a .gitignore too, which is no object and leaves it empty', async () => {
+    const history = 'e'.repeat(32);
+    mkdirSync(join(folder.path, history));
+    await target.put('c/a', partsOf('a'));
+    expect(readdirSync(join(folder.path, history))).toEqual(['.gitignore']);
+    expect(await listed(target, '')).toEqual([{ path: 'c/a', bytes: 1 }]);
+    expect(await target.folderFacts?.(history)).toMatchObject({ hasEmptyChild: true });
   });
 
   test("only the user of the process can read the folder's contents", async () => {

@@ -15,8 +15,10 @@ import { constants } from 'node:fs';
 import { type FileHandle, lstat, open, readdir, rename, stat, unlink } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
+import { GIT_IGNORE, writeGitIgnore } from '@kvstore/files';
 import { systemCodeOf } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
+import { isHistoryId } from '../repository/cluster-folder.ts';
 import type { BackupTarget, FolderFacts, StoredObject } from './backup-target.ts';
 import { FileCalls } from './file-calls.ts';
 import { folderError, linkError } from './folder-errors.ts';
@@ -41,6 +43,7 @@ export class FolderTarget implements BackupTarget {
    * where an error such as ENOENT needs its own handling.
    */
   readonly #calls = new FileCalls();
+  #hasIgnoredHistories = false;
 
   constructor(folder: string, mount?: MountGuardOptions) {
     this.#root = resolve(folder);
@@ -128,7 +131,7 @@ export class FolderTarget implements BackupTarget {
     const { dev, ino, birthtimeMs } = await this.#runFileCall('use', () => stat(this.#root));
     return {
       identity: [hostname(), dev, ino, birthtimeMs].join(':'),
-      hasEmptyChild: names?.length === 0,
+      hasEmptyChild: names?.every((name) => name === GIT_IGNORE) === true,
     };
   }
 
@@ -230,7 +233,24 @@ export class FolderTarget implements BackupTarget {
       await this.#runFileCall('write to', () => makeDirectory(path));
       if (!(await this.#runFileCall('use', () => lstat(path))).isDirectory()) throw linkError(path);
     }
+    await this.#keepOutOfGit(paths[0]);
     return [this.#root, ...paths].reverse();
+  }
+
+  /**
+   * The folder itself belongs to the user (invariant 3), so each subfolder gets a `.gitignore`. The
+   * first call includes those of earlier histories, to which nothing is written any more.
+   */
+  async #keepOutOfGit(subfolder: string | undefined): Promise<void> {
+    if (subfolder !== undefined)
+      await this.#runFileCall('write to', () => writeGitIgnore(subfolder));
+    if (this.#hasIgnoredHistories) return;
+    const entries = await this.#runFileCall('list', () =>
+      readdir(this.#root, { withFileTypes: true }),
+    );
+    for (const { name } of entries.filter((each) => each.isDirectory() && isHistoryId(each.name)))
+      await this.#runFileCall('write to', () => writeGitIgnore(join(this.#root, name)));
+    this.#hasIgnoredHistories = true;
   }
 
   /**

@@ -8,6 +8,7 @@
 import { randomUUID } from 'node:crypto';
 import { type FileHandle, lstat, mkdir, open, readdir, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
+import { GIT_IGNORE, writeGitIgnore } from '@kvstore/files';
 import { systemCodeOf } from '@kvstore/std';
 import { ABANDONED_AFTER_MS, Leftovers } from './leftovers.ts';
 
@@ -30,6 +31,7 @@ export class UnfinishedFiles {
   /** Throws raw file system errors. */
   async create(): Promise<UnfinishedFile> {
     await makeDirectory(this.#directory);
+    await writeGitIgnore(this.#directory);
     const path = join(this.#directory, randomUUID());
     const file = await open(path, 'wx', 0o600);
     if (this.#leftovers.tryBeginScan()) {
@@ -44,6 +46,7 @@ export class UnfinishedFiles {
     const { mtimeMs: nowMs } = await newFile.stat();
     const old: string[] = [];
     for (const name of await readdir(this.#directory)) {
+      if (name === GIT_IGNORE) continue;
       const path = join(this.#directory, name);
       const { mtimeMs } = await lstat(path);
       if (nowMs - mtimeMs > ABANDONED_AFTER_MS) old.push(path);

@@ -31,6 +31,7 @@ export {
   REMOVED_NODES_FOLDER,
   RESTORING_FOLDER,
 } from './data-beside.ts';
+export { keepDataOutOfGit } from './data-git-ignore.ts';
 export { FORMER_SECRET_INFIX, STANDALONE_FOLDER } from './data-beside.ts';
 export { pathValue } from './path-value.ts';
 export { decodeSecret, secretFault } from './secret-file.ts';

@@ -8,7 +8,7 @@ import type { FrameSecret, Lanes } from '@kvstore/contract';
 import { NodeDisk } from '@kvstore/disk';
 import { acquireDirectoryLock, DirectoryInUseError } from '@kvstore/sqlite';
 import type { Disk, NodeId } from '@kvstore/std';
-import { unservedDataWarning } from '@kvstore/config';
+import { keepDataOutOfGit, unservedDataWarning } from '@kvstore/config';
 import { nodeIdOf } from './node-names.ts';
 import { DataDirectory } from './files/data-directory.ts';
 import { DirectoryCheck } from './files/directory-check.ts';
@@ -51,6 +51,7 @@ export async function openMember(
   const dataPath = resolve(config.dataDir, options.folder);
   const partPath = join(dataPath, options.part);
   lockDirectory(partPath, shutdown);
+  keepDataOutOfGit(config.dataDir, options.folder);
   const node = nodeIdOf(config);
   const directory = await DataDirectory.open(new NodeDisk(partPath), partPath, {
     cluster: config.cluster,

@@ -7,8 +7,10 @@
  *   1. Only one process writes a file: the one that holds the lock `.audit.log.lock` beside it.
  *   2. A failed write is rolled back completely. Only a crash can leave a part of a line.
  */
+import { existsSync } from 'node:fs';
 import { type FileHandle, open, rename, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { keepOutOfGit } from '@kvstore/files';
 import { errorCode } from '@kvstore/lifecycle';
 import { acquireDirectoryLock, type DirectoryLock } from '@kvstore/sqlite';
 import type { Destination, OpenedFile } from './destination.ts';
@@ -22,6 +24,8 @@ export interface FileOptions {
 }
 
 const NEWLINE = 0x0a;
+/** The suffix of a file that a gateway or logrotate has rotated. */
+const ROTATED = /[.-]\d+(\.gz)?$/;
 
 export class FileDestination implements Destination {
   readonly place: string;
@@ -52,7 +56,7 @@ export class FileDestination implements Destination {
    */
   async prepare(): Promise<OpenedFile | undefined> {
     const { path, bytesMax } = this.#options;
-    this.#lock ??= acquireDirectoryLock(join(dirname(path), `.${basename(path)}.lock`));
+    this.#lock ??= lockFile(path);
     // Checked before every write, because an operator may have moved, deleted or emptied the file.
     const found = await stat(path).catch(ignoreMissing);
     if (found?.isFile() === false) throw new Error('it is not a regular file');
@@ -141,6 +145,19 @@ export class FileDestination implements Destination {
     for (; free > 1; free--) await rename(`${path}.${free - 1}`, `${path}.${free}`);
     await rename(path, `${path}.1`);
   }
+}
+
+/** Creates the file's folder if it is missing. */
+function lockFile(path: string): DirectoryLock {
+  const folder = dirname(path);
+  const lock = acquireDirectoryLock(join(folder, `.${basename(path)}.lock`));
+  // Gateways may share the folder. Each of their files, rotated or not, has a lock.
+  const hasLock = (name: string): boolean => existsSync(join(folder, `.${name}.lock`));
+  keepOutOfGit(
+    folder,
+    (name) => /^\..+\.lock$/.test(name) || hasLock(name) || hasLock(name.replace(ROTATED, '')),
+  );
+  return lock;
 }
 
 async function syncFolder(path: string): Promise<void> {

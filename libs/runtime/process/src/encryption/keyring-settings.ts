@@ -33,7 +33,7 @@ const VAULT_PATH = /^(?=.{1,120}$)(\w[\w.-]*\/)*\w[\w.-]*$/;
  */
 const SECRET_ID_STATE_FILE = 'vault-login.json';
 const MISSING_KEY_REMEDY =
-  'Copy the key of the cluster there. For a new store, make one with `openssl rand -base64 32 > FILE`.';
+  'Copy the key of the cluster there. For a new store, make one with `(umask 077; openssl rand -base64 32 > FILE)`.';
 const MISSING_PREVIOUS_KEY_REMEDY =
   'Put that key back. If `kvstore encryption reseal` has finished, remove it from encryption.previous instead.';
 
