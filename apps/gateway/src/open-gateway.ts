@@ -110,6 +110,8 @@ export async function openGateway(
     watcherCount: sharedState?.watcherCount,
     watchersMax: memory.watchersMax,
   });
+  if (isMainThread && config.auditEnabled === 'false' && config.auditDestinations !== undefined)
+    log.event('warn', 'audit.enabled is false: nothing is recorded in audit.destinations');
   const auditModule = isAuditEnabled(config) ? await import('./open-audit.ts') : undefined;
   const audit =
     auditModule &&

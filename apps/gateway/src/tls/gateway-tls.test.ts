@@ -205,12 +205,16 @@ withOpenssl.each([
     { tlsClientAuth: 'require_and_verify_client_cert', tlsCaFile: undefined },
     'there is no ca_file',
   ],
+  [
+    { tlsClientAuth: 'require_and_verify_client_cert', tlsEnabled: 'false' },
+    'tls.enabled is false',
+  ],
+  [{ tlsClientAuth: 'verify_client_cert_if_given', tlsEnabled: 'false' }, 'tls.enabled is false'],
 ] as const)('%j ends the start', async (more, message) => {
   await expect(start(more)).rejects.toThrow(message);
 });
 
 withOpenssl.each([
-  [{ tlsClientAuth: 'require_and_verify_client_cert' }, ['clients connect without a certificate']],
   [{}, ['tls.cert_file and tls.key_file are not used']],
   [{ tlsCertFile: undefined, tlsKeyFile: undefined }, []],
 ] as const)('tls.enabled false with %j warns of %j', async (more, warnings) => {

@@ -82,8 +82,7 @@ export class GatewayTls {
   static async open(config: TlsConfig, parts: Dependencies): Promise<GatewayTls | undefined> {
     const { tlsCertFile: certFile, tlsKeyFile: keyFile, tlsCaFile: caFile } = config;
     if (!isTlsEnabled(config)) {
-      const warning = ignoredSettingsWarning(config);
-      if (warning !== undefined) parts.log.event('warn', warning, {});
+      checkWithoutTls(config, parts.log);
       return undefined;
     }
     if (certFile === undefined || keyFile === undefined) {
@@ -192,20 +191,21 @@ function isTlsEnabled(config: TlsConfig): boolean {
 }
 
 /**
- * Describes the settings that `tls.enabled: false` overrides. `ca_file` is not among them, because
- * joining a cluster also uses that file.
+ * Checks the settings that `tls.enabled: false` overrides. `ca_file` is not among them, because
+ * joining a cluster also uses that file. Throws `StartError`.
  */
-function ignoredSettingsWarning({
-  tlsCertFile,
-  tlsKeyFile,
-  tlsClientAuth,
-}: TlsConfig): string | undefined {
-  const cause = 'tls.enabled is false: the ports have no TLS';
+function checkWithoutTls(config: TlsConfig, log: EventLog): void {
+  const { tlsCertFile, tlsKeyFile, tlsClientAuth } = config;
   if (tlsClientAuth !== 'no_client_cert') {
-    return `${cause}, and clients connect without a certificate although tls.client_auth is ${tlsClientAuth}`;
+    throw new StartError(
+      'CONFIGURATION',
+      `tls.client_auth is ${tlsClientAuth}, but tls.enabled is false, so no certificate can be checked`,
+      'Remove tls.enabled to check certificates, or remove tls.client_auth to serve clients without one.',
+    );
   }
-  if ((tlsCertFile ?? tlsKeyFile) === undefined) return undefined;
-  return `${cause}, and tls.cert_file and tls.key_file are not used`;
+  if ((tlsCertFile ?? tlsKeyFile) === undefined) return;
+  const unused = 'tls.cert_file and tls.key_file are not used';
+  log.event('warn', `tls.enabled is false: the ports have no TLS, and ${unused}`, {});
 }
 
 /**

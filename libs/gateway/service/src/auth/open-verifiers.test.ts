@@ -24,6 +24,15 @@ const LDAP = { ldapUrl: 'ldaps://127.0.0.1', ldapUserDn: 'uid={username},dc=test
 
 test.each<[string, (text: string) => Partial<VerifierConfig>]>([
   ['jwt.ca_file: .* has no certificate', (text) => ({ ...JWT, jwtCaFile: text })],
+  [
+    'ldap.start_tls is false',
+    () => ({
+      ...LDAP,
+      ldapUrl: 'ldap://127.0.0.1',
+      ldapStartTls: 'false' as const,
+      ldapCaFile: 'ca.crt',
+    }),
+  ],
   ['ldap.ca_file: .* cannot be read .EISDIR', () => ({ ...LDAP, ldapCaFile: folder.path })],
   ['jwt has no audience and no keys', () => ({ jwtIssuer: ['a'] })],
   ['ldap has no user_dn', () => ({ ldapUrl: LDAP.ldapUrl })],

@@ -60,6 +60,13 @@ async function openLdapVerifiers(
   if (url === undefined || userDn === undefined) {
     throw missingOptionError('ldap', url === undefined ? 'url' : 'user_dn');
   }
+  if (startTls === 'false' && caFile !== undefined && /^ldap:/i.test(url)) {
+    throw new StartError(
+      'CONFIGURATION',
+      'ldap.ca_file is set, but ldap.start_tls is false, so the server cannot be verified',
+      'Set ldap.start_tls to true, or remove ldap.ca_file to connect without TLS.',
+    );
+  }
   const { LdapLogin } = await loadIdentity();
   const ldapLogin = LdapLogin.open({
     url,
