@@ -8,10 +8,11 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { KvLogger } from '@kvstore/lifecycle/logs';
 import { MetricRegistry } from '@kvstore/metrics';
-import { eventually } from '@kvstore/testing';
+import { eventually, freePort } from '@kvstore/testing';
 import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { linesIn, MemoryAnchors, put, startAuditLog, verify } from './audit.test-support.ts';
+import { SyslogDestination } from './destinations/syslog.ts';
 import { openAuditLog } from './open-audit-log.ts';
 
 const ends: (() => unknown)[] = [];
@@ -172,6 +173,35 @@ test('syslog over TCP uses octet counting, and reconnects', async () => {
   await eventually('the stop has arrived', () => received.includes('"stop"'));
   const frames = [...received.matchAll(/(\d+) (<158>1 .*?"\})/g)];
   expect(frames.map(([, length, message]) => Number(length) - message!.length)).toEqual([0, 0]);
+});
+
+test('a closed TCP port of a syslog server fails the write, and names the address for UDP', async () => {
+  const [host, port] = ['127.0.0.1', await freePort()];
+  const syslog = new SyslogDestination({
+    transport: 'tcp',
+    host,
+    port,
+    priority: 0,
+    tls: () => ({}),
+  });
+  await expect(syslog.write(Buffer.from('{}\n'), new AbortController().signal)).rejects.toThrow(
+    `address to udp://${host}:${port}`,
+  );
+});
+
+test('an interruption of a destination is counted', async () => {
+  let interrupt = (): void => undefined;
+  const destination = {
+    place: 'a server',
+    onInterrupted: (listener: () => void) => void (interrupt = listener),
+    write: async () => undefined,
+    close: async () => undefined,
+  };
+  const destinations = [{ name: 'syslog', destination, queueBytesMax: 1_000 }];
+  const { audit, metric } = startAuditLog([{ type: 'file', path }], { destinations });
+  interrupt();
+  expect(metric('interruptions_total', 'syslog')).toBe(1);
+  await audit.close();
 });
 
 test('files are rotated by size, private, and recreated when one is deleted', async () => {

@@ -215,6 +215,12 @@ function registerMetrics(metrics: MetricRegistry, delivery: Delivery): void {
     () => delivery.droppedCount,
     labels,
   );
+  metrics.observedCounter(
+    'kvstore_audit_interruptions_total',
+    'Connections to a syslog server that broke, and may have lost their last audit records.',
+    () => delivery.interruptionCount,
+    labels,
+  );
   metrics.gauge(
     'kvstore_audit_failing',
     '1 while a destination of the audit log accepts no records.',

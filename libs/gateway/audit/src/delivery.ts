@@ -33,6 +33,8 @@ export class Delivery {
   readonly name: ChainName;
   /** The number of entries dropped since the start. */
   droppedCount = 0;
+  /** The number of broken connections that may have lost accepted records. */
+  interruptionCount = 0;
   /** The error of the last write, or undefined if it succeeded. */
   #writeFailure: string | undefined;
   #isFailureLogged = false;
@@ -70,6 +72,10 @@ export class Delivery {
     this.#destination.onRefused?.(() => {
       this.#logFailureChange();
       if (!this.#isSending) this.#scheduleSend(BATCH_RETRY.pauseMsMin);
+    });
+    this.#destination.onInterrupted?.(() => {
+      this.interruptionCount++;
+      this.#logInterruption();
     });
   }
 
@@ -158,6 +164,13 @@ export class Delivery {
         remedy: 'fix the destination, raise its queue_size, or audit fewer kinds of event',
       },
     );
+  });
+
+  readonly #logInterruption = rarely(() => {
+    this.#log.event('error', `the connection to ${this.#displayAddress} broke`, {
+      consequence: 'its last audit records may be lost',
+      remedy: 'run kvstore audit verify on the file of the server, to list missing records',
+    });
   });
 
   #enqueue(entry: string): void {

@@ -51,7 +51,7 @@ test('the complete example section loads unchanged', async () => {
   const made = configuredDestinations(auditDestinations, alone);
   expect(made.map(({ name, destination }) => [name, destination.place])).toEqual([
     ['file', '/var/log/kvstore/audit.log'],
-    ['syslog', 'udp://127.0.0.1:514'],
+    ['syslog', 'tcp://127.0.0.1:514'],
     ['webhook', 'https://siem.company.com'],
   ]);
   await expect(load(SPECIFIED.replace('data_access', 'data'))).rejects.toThrow(

@@ -97,7 +97,7 @@ function fileDestination(fields: Fields, { gateway, isAlone }: DestinationContex
 }
 
 function syslogDestination(fields: Fields, { log }: DestinationContext): Destination {
-  const address = fields.text('address', 'udp://127.0.0.1:514');
+  const address = fields.text('address', 'tcp://127.0.0.1:514');
   const target = /^(udp|tcp|tls):\/\/[^/?#@]+\/?$/.test(address) ? targetOf(address) : undefined;
   if (target === undefined || target.port === '0') {
     return fields.refuse(

@@ -21,6 +21,8 @@ export interface Destination {
    * `write`, even an empty one, which resends the refused lines.
    */
   onRefused?(listener: () => void): void;
+  /** Registers a callback for a connection that broke, so that accepted lines may not have arrived. */
+  onInterrupted?(listener: () => void): void;
   /**
    * Called before each `write`. Returns details of the file if it was just opened and nothing has
    * been written to it since.

@@ -9,6 +9,8 @@ import type { Socket } from 'node:net';
 import type { Clock, Timers } from '@kvstore/std';
 
 const KEEP_ALIVE_MS = 10_000;
+/** Frames that were written this shortly before an orderly close may have crossed it. */
+const IN_FLIGHT_MS_MAX = 1_000;
 /**
  * A server may refuse a client just by disconnecting, without a TLS alert. So a disconnect counts
  * as a possible refusal while the connection is younger than these limits. A reset suggests that
@@ -29,6 +31,7 @@ export class SyslogConnection {
   readonly #hasTls: boolean;
   readonly #time: ClockAndTimers;
   readonly #dialedMs: number;
+  #lastWriteMs = -Infinity;
   #error: NodeJS.ErrnoException | undefined;
 
   constructor(socket: Socket, time: ClockAndTimers) {
@@ -71,6 +74,15 @@ export class SyslogConnection {
     return this.#hasTls && this.ageMs < REFUSAL_AGE_MS_MAX.close;
   }
 
+  /**
+   * Whether the server may not have read the last frames. Depends on the time, so read it as soon as
+   * the connection closes.
+   */
+  get mayHaveLostFrames(): boolean {
+    if (this.#error !== undefined) return true;
+    return this.#time.clock.monotonicMs() - this.#lastWriteMs < IN_FLIGHT_MS_MAX;
+  }
+
   /** Describes the disconnect as a refusal, with a remedy. */
   get refusalReason(): string {
     const cause = this.hasTlsAlert ? ` (${this.#error?.code})` : '';
@@ -84,6 +96,7 @@ export class SyslogConnection {
 
   /** Resolves when the operating system has taken the frames, or the connection has ended. */
   write(frames: string): Promise<void> {
+    this.#lastWriteMs = this.#time.clock.monotonicMs();
     return new Promise((resolve) => this.#socket.write(frames, 'latin1', () => resolve()));
   }
 

@@ -85,6 +85,23 @@ test.each([
   },
 );
 
+test.each([
+  ['reset', 299, 0],
+  ['reset', 300, 1],
+  ['close', 0.5, 1],
+  ['close', 1, 0],
+] as const)(
+  'a %s %d s after the last write counts as %d interruptions',
+  async (how, seconds, count) => {
+    hasTls = false;
+    stream.onInterrupted = jest.fn();
+    await send('a');
+    await end(how, seconds * 1_000);
+    await send('b');
+    expect(stream.onInterrupted).toHaveBeenCalledTimes(count);
+  },
+);
+
 test('a refusal during the probation fails the write, and earlier frames stay kept', async () => {
   await send('a');
   await end('close', 1_000);
@@ -112,6 +129,8 @@ test('late refusals are reported continuously, until a connection lasts twice as
 test('nothing is kept once the server has read more than socket buffers hold', async () => {
   await write('a'.repeat(16 * 1024 * 1024));
   await send('b');
+  stream.onInterrupted = jest.fn();
   await end('reset', 0);
   expect(await send('c')).toHaveLength(1);
+  expect(stream.onInterrupted).toHaveBeenCalledTimes(1);
 });

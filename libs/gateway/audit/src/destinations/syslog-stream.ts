@@ -10,6 +10,7 @@
  *   1. The frames of successful writes are kept until their connection has carried more than socket
  *      buffers hold (`PROOF_BYTES`), or has closed without a sign of refusal.
  *   2. A new connection sends the kept frames first, in their order.
+ *   3. If a connection breaks and its frames are not resent, `onInterrupted` reports it.
  *
  * A connection goes through three stages:
  *   probation   Its first write succeeds only if the connection then stays open for a while. So an
@@ -41,6 +42,8 @@ export class SyslogStream {
    * another `write`, because only a write reconnects and resends the kept frames.
    */
   onRefused: (() => void) | undefined;
+  /** Called when a connection has ended whose last frames may be lost, and are not resent. */
+  onInterrupted: (() => void) | undefined;
   readonly #dial: () => Socket;
   readonly #time: ClockAndTimers;
   #connection: SyslogConnection | undefined;
@@ -92,6 +95,7 @@ export class SyslogStream {
 
   close(): void {
     this.onRefused = undefined;
+    this.onInterrupted = undefined;
     this.#connection?.close();
   }
 
@@ -124,10 +128,12 @@ export class SyslogStream {
   #onClosed(connection: SyslogConnection): void {
     this.#connection = undefined;
     this.#needsLongProbation ||= connection.hasTlsAlert;
-    // Only an unproven connection leaves frames in doubt. During probation the write itself fails,
-    // and a proven connection keeps no frames.
-    if (this.#stage !== 'unproven') return;
-    if (!connection.mayBeRefused) return this.#discardKeptFrames();
+    // During probation the write itself fails.
+    if (this.#stage === 'probation') return;
+    if (this.#stage === 'proven' || !connection.mayBeRefused) {
+      if (connection.mayHaveLostFrames) this.onInterrupted?.();
+      return this.#discardKeptFrames();
+    }
     // Report the refusal until a new connection has lasted twice as long as this one. That time is
     // capped at the age after which an orderly close no longer suggests a refusal.
     const untilAgeMs = Math.min(2 * connection.ageMs, REFUSAL_AGE_MS_MAX.close);

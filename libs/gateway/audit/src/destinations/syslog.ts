@@ -11,7 +11,7 @@ import { once } from 'node:events';
 import { connect, isIP, type Socket } from 'node:net';
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { systemClock, systemTimers } from '@kvstore/lifecycle';
+import { errorCode, systemClock, systemTimers } from '@kvstore/lifecycle';
 import { connectTls, checkedAddresses, checkedDialOptions, type ReadTls } from '@kvstore/outbound';
 import { isLoopback } from '@kvstore/std';
 import { RECORD_START } from '../record.ts';
@@ -64,7 +64,11 @@ export class SyslogDestination implements Destination {
     this.#stream.onRefused = listener;
   }
 
-  write(lines: Uint8Array, signal: AbortSignal): Promise<void> {
+  onInterrupted(listener: () => void): void {
+    this.#stream.onInterrupted = listener;
+  }
+
+  async write(lines: Uint8Array, signal: AbortSignal): Promise<void> {
     const { transport, priority } = this.#options;
     // Records are ASCII, so the length of a string is its size in bytes. Each record ends with a
     // newline, so the last piece of the split is empty.
@@ -77,7 +81,16 @@ export class SyslogDestination implements Destination {
     });
     if (transport === 'udp') return this.#sendDatagrams(messages);
     const frames = messages.map((message) => `${message.length} ${message}`);
-    return this.#stream.write(frames.join(''), signal);
+    try {
+      await this.#stream.write(frames.join(''), signal);
+    } catch (error) {
+      if (transport !== 'tcp' || errorCode(error) !== 'ECONNREFUSED') throw error;
+      const overUdp = this.place.replace('tcp', 'udp');
+      throw new Error(
+        `ECONNREFUSED: let the server listen on TCP, or set the destination's address to ${overUdp}, which can lose records unnoticed`,
+        { cause: error },
+      );
+    }
   }
 
   async close(): Promise<void> {
