@@ -122,7 +122,6 @@ test('a collection finds only its own keys, and a value that is missing does not
 test("a request's data never turns a lookup into a range", async () => {
   const kv = as('admin');
   const users = kv.collection('u/', z.unknown());
-  const forged = JSON.stringify(indexRange({ from: '0' }));
   const bodies = [
     '{"from":"0"}',
     '{"to":"z"}',
@@ -131,7 +130,6 @@ test("a request's data never turns a lookup into a range", async () => {
     '{}',
     '[]',
     '[[]]',
-    forged,
   ];
   for (const body of bodies) {
     const sent = JSON.parse(body) as string;

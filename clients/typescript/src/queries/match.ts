@@ -1,9 +1,9 @@
 /**
  * What an index query matches. Invariant: data that `JSON.parse` or a query string parser can
  * produce matches only entries that equal it. So `find('token', body.token)` never becomes a range,
- * whatever the body holds. A range needs `indexRange`, whose result has a symbol as its key.
+ * whatever the body holds. A range needs `indexRange`, which marks it with a symbol.
  */
-import { checkMembers, invalid, rule, typeOf } from '../model/checks.ts';
+import { checkMembers, checkObject, invalid, rule, typeOf } from '../model/checks.ts';
 
 /** A value of the field's type. A `Date` stands for its ISO string, as in stored JSON. */
 export type FieldValue = string | number | bigint | boolean | Date;
@@ -26,15 +26,17 @@ export interface FieldRange {
 }
 
 /** Registered, so that another copy of this package accepts the range too. */
-const BOUNDS: unique symbol = Symbol.for('kvstore.indexRange');
+const IS_RANGE: unique symbol = Symbol.for('kvstore.indexRange');
 
-export interface IndexRange {
-  readonly [BOUNDS]: FieldRange;
+/** It can also be spread into the options of a watch or a view. */
+export interface IndexRange extends FieldRange {
+  readonly [IS_RANGE]: true;
 }
 
 /** A range for `find`, such as `indexRange({ from: 18 })`. Without bounds, it is the whole index. */
 export function indexRange(bounds: FieldRange = {}): IndexRange {
-  return { [BOUNDS]: bounds };
+  checkObject(bounds, 'the range to find');
+  return { ...bounds, [IS_RANGE]: true };
 }
 
 interface MatchFields {
@@ -44,7 +46,7 @@ interface MatchFields {
 }
 
 export function matchRequestFields(match: Match): MatchFields {
-  if (isIndexRange(match)) return rangeRequestFields(match[BOUNDS]);
+  if (isIndexRange(match)) return rangeRequestFields(match);
   if (isExact(match)) return exactRequestFields(match);
   throw invalid(
     'a plain object cannot be a range, because it might come from a request: wrap it, as in indexRange({ from, to })',
@@ -78,7 +80,7 @@ function exactRequestFields(match: ExactMatch): MatchFields {
 }
 
 function isIndexRange(match: unknown): match is IndexRange {
-  return typeOf(match) === 'Object' && BOUNDS in (match as object);
+  return typeOf(match) === 'Object' && IS_RANGE in (match as object);
 }
 
 /** Whether `match` has the shape of an `ExactMatch`. Its values are checked later. */
