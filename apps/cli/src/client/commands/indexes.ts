@@ -83,11 +83,11 @@ const MATCH_OPTIONS: Options = {
 function matchOf(given: Arguments) {
   const [from, to] = [given.text('from'), given.text('to')];
   const eq = given.all('eq');
-  return indexRange({
+  return {
     ...(eq.length > 0 && { eq }),
     ...(from !== undefined && { from }),
     ...(to !== undefined && { to }),
-  });
+  };
 }
 
 const watch: ClientCommand = {
@@ -142,7 +142,7 @@ const query: ClientCommand = {
   async run({ kv, output }, given) {
     const [revision, limit] = [given.number('revision', 1), given.number('limit')];
     const [name = ''] = given.words;
-    const match = matchOf(given);
+    const match = indexRange(matchOf(given));
     const options = {
       prefix: given.text('prefix') ?? '',
       ...(revision !== undefined && { revision }),
