@@ -18,7 +18,7 @@ test('a watch ends when its token expires, and cannot be opened with an expired 
     const open = new KvClient(address);
     await open.call('RoleSet', { role: 'admin', permissions: ['kvstore:*', 'cluster:*'] });
     await open.call('UserSet', { username: 'ann', roles: ['admin'], auth_method: 'jwt' });
-    const ann = new KvClient(address, { token: 'token.of.ann', retry: false });
+    const ann = new KvClient(address, { token: `header.${btoa('{ }')}.signature`, retry: false });
     // On a busy machine the token may expire before the first watch opens, which gives the same
     // error.
     for (const _ of ['under way', 'expired']) {

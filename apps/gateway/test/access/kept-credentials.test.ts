@@ -17,6 +17,9 @@ afterEach(async () => {
 const basic = (username: string, password: string): string =>
   `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`;
 
+/** A token without claims, for a verifier that reads nothing of it. */
+const bearer = (name: string): string => `Bearer ${name}.${btoa('{ }')}.signature`;
+
 /** Passwords are stored in plain text. */
 function setPassword(gateway: GatewayHarness, password: string): Promise<void> {
   const ann = { username: 'ann', roles: ['admin'], auth_method: 'password' } as const;
@@ -89,7 +92,7 @@ test('a token is rejected if its signing keys are withdrawn during the check', a
     },
   });
   await setRules(gateway, { username: 'bob', roles: ['admin'], auth_method: 'jwt' });
-  const verifying = authenticator.verify('Bearer token');
+  const verifying = authenticator.verify(bearer('token'));
   await eventually('the token is being checked', () => isChecking);
   isWithdrawn = true;
   withdraw();
@@ -97,7 +100,7 @@ test('a token is rejected if its signing keys are withdrawn during the check', a
   await verifying;
   await eventually(
     'the token is refused',
-    () => authenticator.admit('Bearer token').kind === 'failure',
+    () => authenticator.admit(bearer('token')).kind === 'failure',
   );
 });
 
@@ -105,14 +108,14 @@ test('the oldest login that no watch pins is evicted, with a retryable error', a
   const proven = { username: 'bob', validUntilMs: undefined };
   const { gateway, authenticator } = await start({ jwt: async () => proven });
   await setRules(gateway, { username: 'bob', roles: ['admin'], auth_method: 'jwt' });
-  await authenticator.verify('Bearer watcher');
-  const watcher = authenticator.admit('Bearer watcher') as Caller;
+  await authenticator.verify(bearer('watcher'));
+  const watcher = authenticator.admit(bearer('watcher')) as Caller;
   watcher.pin?.();
-  await authenticator.verify('Bearer first');
-  const first = authenticator.admit('Bearer first');
+  await authenticator.verify(bearer('first'));
+  const first = authenticator.admit(bearer('first'));
   const revoked: unknown[] = [];
   authenticator.onRevoked(() => revoked.push((first as Caller).revoked?.code));
-  for (let n = 0; n < 10_000; n++) await authenticator.verify(`Bearer ${n}`);
+  for (let n = 0; n < 10_000; n++) await authenticator.verify(bearer(String(n)));
   expect(revoked).toEqual(['UNAVAILABLE']);
-  expect(authenticator.admit('Bearer watcher')).toBe(watcher);
+  expect(authenticator.admit(bearer('watcher'))).toBe(watcher);
 });

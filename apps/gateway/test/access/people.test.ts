@@ -156,12 +156,51 @@ test('a mapping applies only to tokens with its claims, and a refusal names the 
   await expect(rolesOf({ ...member, email_verified: false })).rejects.toThrow('not verified');
 });
 
+describe.each([
+  [{ is_anonymous: true }, 'is_anonymous', 'true', { is_anonymous: false }],
+  [
+    { firebase: { sign_in_provider: 'anonymous' } },
+    'firebase.sign_in_provider',
+    'anonymous',
+    { firebase: { sign_in_provider: 'password' } },
+  ],
+  [{ sts: 'pending' }, 'sts', 'pending', { sts: 'active' }],
+])('a token with %j', (provisional, claim, value, complete) => {
+  const rolesOf = async (claims: object) =>
+    (await (await person('ann', claims)).call('WhoAmI', {})).roles;
+
+  test('is refused with the remedy, also for a user of the store', async () => {
+    const refusal = {
+      code: 'UNAUTHENTICATED',
+      message: expect.stringContaining(`claims: { ${claim}: ${value} }`),
+    };
+    await start({
+      jwtGroupRoles: [EVERYBODY, { ...EVERYBODY, claims: { [claim]: { not: 'other' } } }],
+    });
+    await expect(rolesOf(provisional)).rejects.toMatchObject(refusal);
+    expect(await rolesOf(complete)).toEqual(['member']);
+    await store.admin.call('UserSet', { username: 'ann', auth_method: 'jwt', roles: ['visitor'] });
+    await expect(rolesOf(provisional)).rejects.toMatchObject({
+      code: 'UNAUTHENTICATED',
+      message: expect.stringContaining(claim),
+    });
+    expect(await rolesOf(complete)).toEqual(['visitor']);
+  });
+
+  test('gets only the mappings that ask for it', async () => {
+    await start({
+      jwtGroupRoles: [EVERYBODY, { ...EVERYBODY, roles: ['visitor'], claims: { [claim]: value } }],
+    });
+    expect(await rolesOf(provisional)).toEqual(['visitor']);
+  });
+});
+
 test('a mapping that excludes a value applies without the claim, unless the token only refers to it', async () => {
-  await start({ jwtGroupRoles: [{ ...EVERYBODY, claims: { sts: { not: 'pending' } } }] });
+  await start({ jwtGroupRoles: [{ ...EVERYBODY, claims: { sts: { not: 'banned' } } }] });
   const put = async (claims: object) => (await person('ann', claims)).put('users/ann/a', 1);
   await put({});
   await put({ sts: 'active' });
-  await expect(put({ sts: 'pending' })).rejects.toThrow('sts has an excluded value');
+  await expect(put({ sts: 'banned' })).rejects.toThrow('sts has an excluded value');
   await expect(put({ _claim_names: { sts: 'src1' } })).rejects.toThrow('sts is only a reference');
 });
 

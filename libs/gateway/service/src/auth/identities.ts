@@ -36,9 +36,15 @@ import {
   type MappedUser,
   mapUser,
   rolesOf,
+  unadmittedMarkOf,
   unmetClaimOf,
   WILDCARD,
 } from '../access/rights/group-roles.ts';
+import {
+  describeMark,
+  describeMarkOfUser,
+  unaskedMarkOf,
+} from '../access/rights/provisional-tokens.ts';
 import type { Logins } from '../access/logins.ts';
 import {
   type LdapSession,
@@ -456,9 +462,10 @@ export class Identities {
       return isFailure(result) ? result : { ...result, validUntilMs, claims };
     }
     const user = this.#access.rules.userOf(username);
-    return user?.auth_method === 'jwt'
-      ? { user, validUntilMs, claims }
-      : unknownUserFailure(username, 'jwt');
+    if (user?.auth_method !== 'jwt') return unknownUserFailure(username, 'jwt');
+    const mark = unaskedMarkOf(claims);
+    if (mark !== undefined) return failure('UNAUTHENTICATED', describeMarkOfUser(mark, username));
+    return { user, validUntilMs, claims };
   }
 
   /**
@@ -493,6 +500,8 @@ export class Identities {
       return unknownUserFailure(name, source);
     const roles = rolesOf(bindingsOf(user));
     if (roles.some((role) => rules.roles.has(role))) return { user };
+    const mark = roles.length === 0 ? unadmittedMarkOf(groups, mappings, claims) : undefined;
+    if (mark !== undefined) return failure('UNAUTHENTICATED', describeMark(mark));
     const unmet = unmetClaimOf(groups, mappings, claims);
     const whyNoRoles =
       unmet === undefined

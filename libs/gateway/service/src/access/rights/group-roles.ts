@@ -18,6 +18,7 @@ import {
   type UserLimits,
 } from '../access-document.ts';
 import { NO_CLAIMS } from './claims.ts';
+import { type ProvisionalMark, unaskedMarkOf } from './provisional-tokens.ts';
 import { readRequiredClaims, type RequiredClaims, unmetClaim } from './required-claims.ts';
 
 export type GroupSource = 'jwt' | 'ldap';
@@ -64,7 +65,7 @@ const FIELDS: ReadonlySet<string> = new Set([
 ]);
 
 const CLAIMS_FORM =
-  'as names with a value, a list of values or values to exclude, as in { is_anonymous: false, app.plan: [pro, team], sts: { not: pending } }';
+  'as names with a value, a list of values or values to exclude, as in { hd: example.com, app.plan: [pro, team], status: { not: banned } }';
 
 /** Throws `StartError`. */
 export function readGroupRoles(
@@ -120,7 +121,9 @@ export function mapUser(
 ): MappedUser {
   // The requirements are dropped, because a sink stores the bindings of its owner.
   const matching = mappingsOf(groups, mappings).flatMap(({ claims: required, ...mapping }) =>
-    unmetClaim(required, claims) === undefined ? [mapping] : [],
+    (unmetClaim(required, claims) ?? unaskedMarkOf(claims, required)) === undefined
+      ? [mapping]
+      : [],
   );
   return {
     sourceName: name,
@@ -141,6 +144,18 @@ export function unmetClaimOf(
   return mappingsOf(groups, mappings)
     .map((mapping) => unmetClaim(mapping.claims, claims))
     .find((unmet) => unmet !== undefined);
+}
+
+/** The mark of an anonymous or pending token, unless a mapping of these groups asks for it. */
+export function unadmittedMarkOf(
+  groups: readonly string[],
+  mappings: GroupRoles,
+  claims: Claims,
+): ProvisionalMark | undefined {
+  const isAskedFor = mappingsOf(groups, mappings).some(
+    (mapping) => unaskedMarkOf(claims, mapping.claims) === undefined,
+  );
+  return isAskedFor ? undefined : unaskedMarkOf(claims);
 }
 
 function mappingsOf(groups: readonly string[], mappings: GroupRoles): Mapping[] {

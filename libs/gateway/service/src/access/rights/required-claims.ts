@@ -1,8 +1,8 @@
 /**
- * The claims that a JWT must have for a group mapping to apply, as in `{ is_anonymous: false }`, or
- * must not have, as in `{ sts: { not: 'pending' } }`.
+ * The claims that a JWT must have for a group mapping to apply, as in `{ hd: 'example.com' }`, or
+ * must not have, as in `{ status: { not: 'banned' } }`.
  */
-import type { Claims } from '@kvstore/identity';
+import type { Claim, Claims } from '@kvstore/identity';
 
 interface Requirement {
   readonly kind: 'one-of' | 'none-of';
@@ -46,6 +46,12 @@ export function unmetClaim(
     if (fault !== undefined) return `${name} ${fault}`;
   }
   return undefined;
+}
+
+/** Whether a requirement of this one value would accept the claim. */
+export function hasValue(claim: Claim, value: string): boolean {
+  const requirement = { kind: 'one-of', values: new Set([value]) } as const;
+  return !('fault' in claim) && faultOf(claim.value, requirement) === undefined;
 }
 
 /** One element of a list is enough, both to accept and to exclude it. */
