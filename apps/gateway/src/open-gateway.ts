@@ -165,7 +165,6 @@ export async function openGateway(
     graphql: { hasStrictInputs: config.graphqlStrictInputs === 'true' },
     bodiesBytesMax: memory.bodyBytes,
     answers: answerBudget,
-    hasStrictRateLimits: config.strictRateLimits === 'true',
     watchersMax: memory.watchersMax,
     memoryBytes: memory.limitBytes / memory.gatewayThreads,
     thread,

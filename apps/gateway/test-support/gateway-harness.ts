@@ -60,7 +60,7 @@ export class GatewayHarness {
   /** Set it before `start`. */
   hasStrictInputs = false;
   /** Set it before `start`. */
-  limits: Pick<GatewayOptions, 'watchersMax' | 'bodiesBytesMax' | 'hasStrictRateLimits'> = {};
+  limits: Pick<GatewayOptions, 'watchersMax' | 'bodiesBytesMax'> = {};
   #gateway: Gateway | undefined;
 
   async start(

@@ -1,10 +1,12 @@
 /**
- * Error codes, options, metrics, commands and client functions that were released are still there.
+ * Error codes, options, metrics, commands and client functions that were released are still there,
+ * apart from options that are refused with a remedy.
  * The reference pages are generated from the code, and a test keeps them current. After a release,
  * `RELEASED=1` adds its new names.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { REMOVED_OPTIONS } from '@kvstore/config';
 import { root } from '../../support/node-process.ts';
 import { clientNames } from './client-names.ts';
 import { commandNames } from './command-names.ts';
@@ -36,6 +38,10 @@ function referenceNames(): readonly string[] {
 test('no name of a release is gone or has changed', () => {
   const now = new Set([...referenceNames(), ...commandNames(), ...clientNames()]);
   const released = readFileSync(RELEASED, 'utf8').trim().split('\n');
-  expect(released.filter((line) => !now.has(line))).toEqual([]);
+  const isRemoved = (line: string) =>
+    REMOVED_OPTIONS.some(({ key, yamlPath = key }) =>
+      line.startsWith(`configuration ${yamlPath} `),
+    );
+  expect(released.filter((line) => !now.has(line) && !isRemoved(line))).toEqual([]);
   if (process.env['RELEASED'] === '1') writeFileSync(RELEASED, `${[...now].join('\n')}\n`);
 });

@@ -1,4 +1,4 @@
-/** Guests and people with rights by claims pay for watches, snapshots and all bytes of a command. */
+/** All callers pay for watches, snapshots and all bytes of a command. */
 import 'reflect-metadata';
 import { orThrow } from '@kvstore/contract';
 import { type Login, loginOf, PeopleHarness } from '../../test-support/people-harness.ts';
@@ -13,9 +13,8 @@ let store: PeopleHarness;
 let nowMs: number;
 const streams: AbortController[] = [];
 
-async function start(limits: Partial<typeof LIMITS>, hasStrictRateLimits = false): Promise<void> {
+async function start(limits: Partial<typeof LIMITS>): Promise<void> {
   store = new PeopleHarness();
-  store.gateway.limits = { hasStrictRateLimits };
   const namespaces = ['default'];
   await store.start({
     jwtGroupRoles: [
@@ -84,18 +83,15 @@ test('a person pays for tags, keys and comparisons, and can still renew and revo
   await ann.call('LeaseRevoke', { lease });
 });
 
-test.each([
-  [false, 200],
-  [true, 429],
-])('with strict_rate_limits %p, the excess of an application gets %i', async (isStrict, status) => {
-  await start(LIMITS, isStrict);
+test('an application pays for watches and keys too', async () => {
+  await start(LIMITS);
   const headers = await loginOf('app', APPLICATION);
-  expect(await thirdWatch(headers, 'a/')).toBe(status);
+  expect(await thirdWatch(headers, 'a/')).toBe(429);
   nowMs += 1_000;
   const remove = () =>
     store.gateway.request(`/api/v1/keys/${'k'.repeat(600)}`, { method: 'DELETE', headers });
   await remove();
-  expect((await remove()).status === 429).toBe(isStrict);
+  expect((await remove()).status).toBe(429);
 });
 
 test('a watch of a guest counts as a request, and waits for its turn', async () => {

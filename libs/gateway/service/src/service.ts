@@ -37,8 +37,6 @@ export interface ServiceParts
   readonly answers?: AnswerBudget;
   /** The most watches of all threads together. The default suits a large machine. */
   readonly watchersMax?: number | undefined;
-  /** The option `strict_rate_limits`. */
-  readonly hasStrictRateLimits?: boolean | undefined;
   /** The memory limit of the process, divided by its gateway threads. Default: no limit. */
   readonly memoryBytes?: number | undefined;
   /** Undefined in the further gateway threads, whose main thread keeps the store's mark. */
@@ -109,7 +107,6 @@ export class Service {
     this.stores = new Stores(callersClient, this.kv, access, gate, keyMonitor, {
       openMeter: shared?.openMeter,
       watchersMax: parts.watchersMax,
-      hasStrictRateLimits: parts.hasStrictRateLimits,
     });
     this.watches = new Watches({
       stores: this.stores,

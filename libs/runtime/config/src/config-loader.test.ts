@@ -361,6 +361,13 @@ test.each<[string, Inputs, RegExp]>([
     { env: { KVSTORE_HTP_PORT: '1' } },
     /KVSTORE_HTP_PORT.*nearest is KVSTORE_HTTP_PORT/,
   ],
+  ['a removed flag', { argv: ['--strict-rate-limits=true'] }, /--strict-rate-limits was removed/],
+  ['a removed variable', { env: { KVSTORE_STRICT_RATE_LIMITS: 'true' } }, /LIMITS was removed/],
+  [
+    'a removed key',
+    { files: { 'kvstore.yaml': 'strict_rate_limits: false' } },
+    /strict_rate_limits in kvstore.yaml was removed/,
+  ],
   ['a mistyped flag', { argv: ['--data-dri', 'x'] }, /--data-dri.*nearest is --data-dir/],
   ['the end of a flag', { argv: ['--port', '1'] }, /--port; the nearest is --http-port/],
   ['the end of a variable', { env: { KVSTORE_PORT: '1' } }, /nearest is KVSTORE_HTTP_PORT/],

@@ -36,6 +36,7 @@ import {
 } from './config-table.ts';
 import { type OtelSettings, readOtelSettings } from './otel/tracing-options.ts';
 import { type PathSources, pathValue } from './path-value.ts';
+import { refuseRemovedOption } from './removed-options.ts';
 import { decodeSecret } from './secret-file.ts';
 import { isServiceLinkVariable, serviceLinkFault } from './service-links.ts';
 import { refuseUnusedFlags } from './unused-flags.ts';
@@ -226,6 +227,8 @@ function readFlags(sources: ConfigSources, table: readonly TableEntry[]): Flags 
     // The empty usage refuses any positional argument.
     checkPositionals('', given.words);
   } catch (error) {
+    for (const word of sources.argv.filter((each) => each.startsWith('--')))
+      refuseRemovedOption(word.replace(/=.*/s, ''));
     throw error instanceof UsageError ? configurationError(error.message) : error;
   }
   if (given.has('version')) return { kind: 'version' };
@@ -260,6 +263,7 @@ function readEnvironment(sources: ConfigSources, table: readonly TableEntry[]): 
   for (const [variable, value] of Object.entries(sources.env)) {
     if (!variable.startsWith('KVSTORE_') || known.has(variable)) continue;
     if (isServiceLinkVariable(variable, value ?? '')) continue;
+    refuseRemovedOption(variable);
     throw unknownNameError('environment variable', variable, known);
   }
   return settings;
@@ -292,7 +296,10 @@ async function readFileSettings(
   const sections = new Set(table.map(([, option]) => option.section));
   for (const [key, value] of await yamlLeaves(content, path, sections)) {
     const found = byYamlPath.get(key);
-    if (found === undefined) throw unknownKeyError(path, key, table);
+    if (found === undefined) {
+      refuseRemovedOption(key, `${key} in ${path}`);
+      throw unknownKeyError(path, key, table);
+    }
     const { field, option } = found;
     settings.set(field, settingOf(sources, [field, option], value, `${key} in ${path}`));
   }

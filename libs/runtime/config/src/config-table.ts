@@ -135,11 +135,11 @@ export function yamlPath(option: AnyRow): string {
   return option.section === undefined ? key : `${option.section}.${key}`;
 }
 
-export function variableOf(option: AnyRow): string {
+export function variableOf(option: Pick<AnyRow, 'key'>): string {
   return `KVSTORE_${option.key.toUpperCase()}`;
 }
 
-export function flagOf(option: AnyRow): string {
+export function flagOf(option: Pick<AnyRow, 'key'> & { readonly secret?: boolean }): string {
   const key = option.secret ? `${option.key}_file` : option.key;
   return `--${key.replaceAll('_', '-')}`;
 }

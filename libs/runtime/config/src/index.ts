@@ -1,4 +1,5 @@
 /** config: the command-line parser, and the options of every service in one table: flags, variables and `kvstore.yaml`. */
+export { REMOVED_OPTIONS } from './removed-options.ts';
 export {
   asksForHelp,
   checkPositionals,

@@ -28,7 +28,7 @@ export function liveQueryResolver(): LiveQueryResolver {
     cache.set(id, index);
     return index;
   };
-  return async (live, client, { timeoutMs, isCharged }) => {
+  return async (live, client, timeoutMs) => {
     checkValues(live);
     const { namespace, prefix } = live;
     const name = validatedIndexName(live.index, 'index');
@@ -48,7 +48,7 @@ export function liveQueryResolver(): LiveQueryResolver {
       resumeAt: undefined,
     };
     const { spec, readyAt } = await readIndexPage(
-      new QueryRun(client, { ...LINEARIZABLE, isFollowUp: isCharged }, timeoutMs),
+      new QueryRun(client, { ...LINEARIZABLE, isFollowUp: true }, timeoutMs),
       query,
     );
     // Without an array a key has one term, so both directions can share their index.

@@ -7,9 +7,11 @@ import type { Failure } from '@kvstore/contract';
 import type { Caller } from '../auth/authenticator.ts';
 import { KvApi } from '../kv/kv-api.ts';
 import type { Access } from './access.ts';
-import { Limits, type RateLimitOptions } from './rate-limits/limits.ts';
+import { Limits } from './rate-limits/limits.ts';
+import type { OpenMeter } from './rate-limits/meter.ts';
 import { GuardedClient } from './guard/guarded-client.ts';
 import { type KeyMonitor, NO_KEY_MONITOR } from './guard/key-monitor.ts';
+import { HistoryHorizon } from './history/history-horizon.ts';
 import { Shares } from './shares/shares.ts';
 import type { WriteGate } from './guard/write-gate.ts';
 
@@ -19,7 +21,8 @@ export interface Store {
   readonly kv: KvApi;
 }
 
-interface LimitOptions extends RateLimitOptions {
+interface LimitOptions {
+  readonly openMeter?: OpenMeter | undefined;
   readonly watchersMax?: number | undefined;
 }
 
@@ -46,7 +49,7 @@ export class Stores {
     this.#client = client;
     this.#kv = kv;
     this.access = access;
-    this.#limits = new Limits(access, client.definitionKinds, limits);
+    this.#limits = new Limits(access, client.definitionKinds, limits.openMeter);
     this.shares = new Shares(limits.watchersMax, limits.openMeter);
     this.#gate = gate;
     this.#keyMonitor = keyMonitor;

@@ -38,13 +38,13 @@ interface LiveQuery extends Pick<WatchCall, 'namespace' | 'eq' | 'from' | 'to' |
 }
 
 /**
- * Looks up the query's index with the caller's client, and returns the range to watch. With
- * `isCharged`, the watch has passed the rate limits already. Throws `FailureException`.
+ * Looks up the query's index with the caller's client, and returns the range to watch. The
+ * watch has passed the rate limits already. Throws `FailureException`.
  */
 export type LiveQueryResolver = (
   query: LiveQuery,
   client: KvCluster,
-  options: { readonly timeoutMs: number; readonly isCharged: boolean },
+  timeoutMs: number,
 ) => Promise<WatchRange>;
 
 export interface WatchTarget {

@@ -192,7 +192,6 @@ export class Watches {
     const parts = {
       refusal: isFailure(holding) ? holding : undefined,
       charge: () => opener.client.chargeWatch(range.namespace),
-      isCharged: opener.client.paysForWatches,
       client: opener.client,
       share: opener.client.share,
       timeoutMs: opener.timeoutMs,

@@ -48,8 +48,6 @@ export interface WatchingParts {
   readonly refusal?: Failure | undefined;
   /** Charges the opening, or a page of a snapshot. Returns a failure if a rate limit is exceeded. */
   readonly charge?: () => Failure | undefined;
-  /** True if `charge` counts anything. It then also covers the lookup of an index. */
-  readonly isCharged?: boolean;
   readonly client: KvCluster;
   readonly share?: Share | undefined;
   readonly memory: WatchMemory;
@@ -251,9 +249,9 @@ export class Watching implements WatchSink {
   /** The time limit begins here, so that a burst of live queries is served however long it takes. */
   async #lookUpIndex(liveQuery: NonNullable<WatchTarget['liveQuery']>): Promise<void> {
     if (this.#queue.isClosed) return;
-    const { client, timeoutMs, resolveLiveQuery, isCharged = false } = this.#dependencies;
+    const { client, timeoutMs, resolveLiveQuery } = this.#dependencies;
     assert(resolveLiveQuery !== undefined, 'no feature resolves live queries');
-    this.#queue.range = await resolveLiveQuery(liveQuery, client, { timeoutMs, isCharged });
+    this.#queue.range = await resolveLiveQuery(liveQuery, client, timeoutMs);
   }
 
   /**

@@ -180,9 +180,4 @@ export const authOptions = {
     ),
     ...inSection('guest', 'watches'),
   },
-  strictRateLimits: optionalRow(
-    'strict_rate_limits',
-    oneOf(['true', 'false']),
-    'With `true`, rate limits count watches, their snapshots and all bytes of a write for every caller. Unset: only for guests and for people with rights by claims.',
-  ),
 } as const;

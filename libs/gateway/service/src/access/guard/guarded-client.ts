@@ -189,11 +189,6 @@ export class GuardedClient implements KvCluster, ShareHolder {
     return this.#limits.chargeWatch(this.#authorizer.limitedUser, namespace);
   }
 
-  /** Whether `chargeWatch` counts anything. */
-  get paysForWatches(): boolean {
-    return this.#limits.isChargedInFull(this.#authorizer.limitedUser);
-  }
-
   get share(): Share | undefined {
     const user = this.#authorizer.limitedUser;
     return user && shareOf(user);

@@ -9,28 +9,21 @@
  * up its allowance partway through on every retry, and never finish. For the same reason, the first
  * item of a batch decides for all of them (`partOf`), although each item is counted.
  *
- * An isolated user is charged in full, and with `strict_rate_limits` every caller is: a write counts
- * with all bytes of its command, and a watch and the pages of its snapshots count as requests.
- * Other callers pay only for the bytes of values, and nothing for watches.
+ * A write counts with all bytes of its command. A watch and the pages of its snapshots count as
+ * requests.
  *
  * A meter tracks the usage of one user or namespace. The meters of idle users are dropped, so only
  * active users take memory.
  */
 import type { RequestStep } from '@kvstore/cluster-client';
 import { failure, type Failure } from '@kvstore/contract';
-import {
-  CHUNK_BYTES_MAX,
-  type DefinitionKinds,
-  flattenBranch,
-  type WriteRequest,
-} from '@kvstore/state-machine';
+import { CHUNK_BYTES_MAX, type DefinitionKinds, type WriteRequest } from '@kvstore/state-machine';
 import { encodedBytesOf } from '../../kv/check-write.ts';
 import type { Access } from '../access.ts';
 import type { NamespaceLimit } from '../access-document.ts';
 import type { KnownUser } from '../rights/known-user.ts';
 import { CellMeter, type Meter, type OpenMeter, type Rate } from './meter.ts';
 import { needsOfWrite } from '../rights/need.ts';
-import { isIsolated } from '../rights/rules.ts';
 
 const SECOND_MS = 1_000;
 const SWEEP_SIZE_MIN = 1_000;
@@ -43,17 +36,10 @@ interface Charge {
   readonly amount: number;
 }
 
-export interface RateLimitOptions {
-  readonly openMeter?: OpenMeter | undefined;
-  /** The option `strict_rate_limits`. */
-  readonly hasStrictRateLimits?: boolean | undefined;
-}
-
 export class Limits {
   readonly #access: Access;
   readonly #definitionKinds: DefinitionKinds;
   readonly #openMeter: OpenMeter;
-  readonly #isStrict: boolean;
   readonly #userMeters = new Map<string, Meter>();
   readonly #namespaceMeters = new Map<string, Meter>();
   /** The verdict on each running batch, by its `partOf`. */
@@ -63,9 +49,8 @@ export class Limits {
   constructor(
     access: Access,
     kinds: DefinitionKinds,
-    { openMeter = () => new CellMeter(), hasStrictRateLimits = false }: RateLimitOptions = {},
+    openMeter: OpenMeter = () => new CellMeter(),
   ) {
-    this.#isStrict = hasStrictRateLimits;
     this.#openMeter = openMeter;
     this.#access = access;
     this.#definitionKinds = kinds;
@@ -94,7 +79,6 @@ export class Limits {
 
   /** Charges the opening of a watch, or a further page of a snapshot, to both request rates. */
   chargeWatch(user: KnownUser | undefined, namespace: string): Failure | undefined {
-    if (!this.isChargedInFull(user)) return undefined;
     const charges = [user, this.#access.rules.namespaceLimitOf(namespace)]
       .map((holder) => chargeOf(holder, 'requests_per_second', 1))
       .filter((charge) => charge !== undefined);
@@ -114,11 +98,8 @@ export class Limits {
     // Administrative commands (those that need a permission on the cluster) carry a namespace too.
     // They are exempt, so that the namespace's clients cannot prevent a change of its limit.
     if (needsOfWrite(request, this.#definitionKinds)[0]?.service === 'cluster') return undefined;
-    // An empty value counts as a byte in a batch, or it would admit the other values unchecked.
-    const bytesMin = request.kind === 'put' && request.partOf !== undefined ? 1 : 0;
     const hasByteLimit = (user?.bytes_per_second ?? namespaceLimit?.bytes_per_second) !== undefined;
-    const bytesOf = hasByteLimit && this.isChargedInFull(user) ? commandBytesOf : valueBytesOf;
-    const bytes = Math.max(bytesOf(request), bytesMin);
+    const bytes = hasByteLimit ? commandBytesOf(request) : 0;
     const requestLimit = requestLimitOf(namespaceLimit, allowanceOf(request));
     const charges = [
       chargeOf(user, 'bytes_per_second', bytes),
@@ -137,10 +118,6 @@ export class Limits {
 
   releaseWatch({ watches, username }: KnownUser): void {
     if (watches !== undefined) this.#userMeter(username).release(1);
-  }
-
-  isChargedInFull(user: KnownUser | undefined): boolean {
-    return this.#isStrict || (user !== undefined && isIsolated(user));
   }
 
   /**
@@ -260,37 +237,13 @@ function requestCountOf({ isFollowUp }: RequestStep): number {
  */
 function commandBytesOf(request: WriteRequest & RequestStep): number {
   if (allowanceOf(request) !== undefined || request.kind === 'upload-discard') return 0;
-  if (request.kind === 'upload-chunk') return valueBytesOf(request);
-  const prepaidBytes = request.kind === 'upload-begin' ? valueBytesOf(request) : 0;
+  // The first chunk is charged in advance, when the upload begins, and not again when the chunk
+  // arrives. So the byte rate also limits how many uploads can begin at once. An upload that
+  // states no size (`bytes` is 0) pays for a full chunk.
+  if (request.kind === 'upload-chunk') return request.n === 0 ? 0 : request.bytes.length;
+  const prepaidBytes =
+    request.kind === 'upload-begin' ? Math.min(request.bytes || Infinity, CHUNK_BYTES_MAX) : 0;
   return encodedBytesOf(request) + prepaidBytes;
-}
-
-function valueBytesOf(request: WriteRequest): number {
-  switch (request.kind) {
-    case 'put':
-      return request.value.length;
-    case 'patch':
-      return request.patch.length;
-    // The first chunk is charged in advance, when the upload begins, and not again when the chunk
-    // arrives. So the byte rate also limits how many uploads can begin at once. An upload that
-    // states no size (`bytes` is 0) pays for a full chunk.
-    case 'upload-begin':
-      return Math.min(request.bytes || Infinity, CHUNK_BYTES_MAX);
-    case 'upload-chunk':
-      return request.n === 0 ? 0 : request.bytes.length;
-    case 'transaction':
-      return [...request.success, ...request.failure].reduce(
-        (sum, each) => sum + (each.kind === 'put' ? each.value.length : 0),
-        0,
-      );
-    case 'nested-transaction':
-      return flattenBranch(request).leaves.reduce(
-        (sum, each) => sum + (each.kind === 'put' ? each.value.length : 0),
-        0,
-      );
-    default:
-      return 0;
-  }
 }
 
 function refusalOf({ holder, rate, perSecond }: Charge, waitMs: number): Failure {
