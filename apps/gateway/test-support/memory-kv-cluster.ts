@@ -70,6 +70,8 @@ export class MemoryKvCluster implements KvCluster, KvAdmin {
   failing: Failure | undefined;
   nodes: readonly NodeStatus[] = [];
   nowMs = START_MS;
+  /** By default, ages are measured by the wall clock, although entries are stamped with `nowMs`. */
+  readGatewayClock = (): number => Date.now();
   /** Return true to end the current slice of a query early. */
   isTimeUp = (): boolean => false;
   lastWrite: WriteRequest | undefined;
@@ -88,9 +90,8 @@ export class MemoryKvCluster implements KvCluster, KvAdmin {
   #session = 0;
   #batchNo = 0;
 
-  /** Ages are measured by the wall clock, although entries are stamped with `nowMs`. */
   get logTimeMs(): number {
-    return Date.now();
+    return this.readGatewayClock();
   }
 
   /** Empties the store and resets the clock. Needed because starting a new gateway takes long. */

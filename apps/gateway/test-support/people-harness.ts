@@ -39,6 +39,8 @@ export class PeopleHarness {
     settings: PeopleSettings = {},
     threads: readonly GatewayThread[] = [],
   ): Promise<this> {
+    const { client } = this.gateway;
+    client.readGatewayClock = () => client.nowMs;
     const [main, serving] = threads;
     if (main !== undefined) await this.#openAuthenticator(settings, main);
     this.etcd = await EtcdHarness.start(

@@ -23,7 +23,12 @@ export {
   WatchedRevision,
 } from './watch/watched-revision.ts';
 export type { Delivered, Watch, WatchRequest, WatchSink } from './watch/watch.ts';
-export { followUpOptions, LINEARIZABLE, type RevisionWaits } from './kv-cluster.ts';
+export {
+  followUpOptions,
+  withinWatchOptions,
+  LINEARIZABLE,
+  type RevisionWaits,
+} from './kv-cluster.ts';
 export type {
   Consistency,
   DeleteRequest,

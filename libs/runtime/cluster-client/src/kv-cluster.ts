@@ -56,6 +56,8 @@ export interface RequestStep {
   readonly allowance?: 'lease renewals' | 'releases' | 'lock checks' | undefined;
   /** True for an append that only adds samples to a series, which `kvstore:create` allows. */
   readonly onlyAddsSamples?: boolean | undefined;
+  /** True if an open watch reads a revision that it has reached, which its caller may see at any age. */
+  readonly isWithinWatch?: boolean | undefined;
 }
 
 export interface GetRequest extends RequestStep {
@@ -106,6 +108,11 @@ export interface QueryOptions extends RequestStep {
 /** Options for a follow-up read of a request that has seen this revision. Needs no ReadIndex round. */
 export function followUpOptions(minRevision: Revision): QueryOptions {
   return { consistency: { kind: 'session', minRevision }, minRevision, isFollowUp: true };
+}
+
+/** Options for a read by an open watch, at or just before this revision of it. */
+export function withinWatchOptions(revision: Revision): QueryOptions {
+  return { ...followUpOptions(revision), isWithinWatch: true };
 }
 
 /** A read that sees every write which was acknowledged before. */

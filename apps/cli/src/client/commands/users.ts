@@ -172,7 +172,7 @@ const setRole: ClientCommand = {
   usage: 'ROLE PERMISSION…',
   operations: ['RoleSet'],
   details:
-    'Permissions: kvstore:read, kvstore:write, kvstore:create (only new keys), kvstore:list, cluster:read, cluster:write, cluster:access (users and roles), backup:read, backup:write.\n' +
+    'Permissions: kvstore:read, kvstore:write, kvstore:create (only new keys), kvstore:list, kvstore:history (lets guests and people with rights by claims read back more than two minutes), cluster:read, cluster:write, cluster:access (users and roles), backup:read, backup:write.\n' +
     'kvstore:* grants every permission of a service, and kvstore:read:app:* is for keys that begin with app:. Quote the *.\n' +
     'kvstore:*:users/${sub}/* gives each person a folder named after a claim of their login. Use single quotes, or the shell replaces ${sub}.',
   async run({ kv, output }, { words: [role = '', ...permissions] }) {

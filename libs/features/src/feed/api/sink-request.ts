@@ -53,6 +53,11 @@ export class SinkRequest {
     return orThrow(await this.#context.client.query(query, LINEARIZABLE, this.leftMs)).revision;
   }
 
+  /** Checks that the caller may read the range at this revision, and its changes after it. */
+  async authorizeHistory(range: FeedRange, revision: Revision): Promise<void> {
+    orThrow(await this.#context.client.refusalOfHistory(currentRevisionQuery(range), revision));
+  }
+
   async readRetention(): Promise<RetentionStatus> {
     const { client } = this.#context.gateway;
     return orThrow(await client.query({ kind: 'retention' }, LINEARIZABLE, this.leftMs)).result;

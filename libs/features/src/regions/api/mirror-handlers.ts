@@ -42,6 +42,7 @@ import { holdName, isHoldName } from '../../feed/apply/index.ts';
 import { mirrorDocument, replacedDocument, withWarnings } from '../worker/mirror/document.ts';
 import { readKnownPeer } from '../worker/mirror/known-peer.ts';
 import type { MirrorLink } from '../worker/mirror/link.ts';
+import { NEW_COPY_POSITION, parsePosition } from '../worker/mirror/position.ts';
 import { roleWarnings } from '../worker/mirror/role-warnings.ts';
 import { demote, follow, readMirrorState, promote, ROLE_WAS_SET } from '../worker/mirror/roles.ts';
 import { sharedRevision } from '../worker/mirror/shared-revision.ts';
@@ -150,8 +151,11 @@ export const read: Handler<'MirrorRead'> = async (request, context) => {
   };
   // Called for its access check: throws unless the caller may read the range. Unlike
   // `checkPermissions`, this check sends a real, linearizable query.
-  await new SinkRequest(context).authorizeAndReadRevision(range);
+  const sinkRequest = new SinkRequest(context);
+  await sinkRequest.authorizeAndReadRevision(range);
   orThrow(await checkPermissions());
+  if (request.position !== NEW_COPY_POSITION)
+    await sinkRequest.authorizeHistory(range, parsePosition(request.position).revision);
   // A hold is the sink that retains history for a standby. Its name embeds the standby's cluster
   // id, so checking the name validates the id's format.
   if (!isHoldName(holdName(request.mirror))) refuseField('mirror is not the id of a cluster');

@@ -90,6 +90,7 @@ export const changes: Handler<'Changes'> = async (request, context) => {
     sink === undefined
       ? { from: requestedCursor ?? cursorAfter(currentRevision), run: undefined }
       : await acknowledge(name, requestedCursor, sinkRequest);
+  await sinkRequest.authorizeHistory(range, start.from.revision);
   const region = regionOf(context);
   const { client } = context.gateway;
   const feedParts = {

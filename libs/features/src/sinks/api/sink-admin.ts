@@ -17,6 +17,7 @@ import type { FoundDefinition } from '@kvstore/state-machine';
 import {
   throwCompacted,
   type Cursor,
+  type FeedRange,
   cursorAfter,
   decodeSink,
   destinationsOf,
@@ -64,7 +65,9 @@ export const add: Handler<'SinkAdd'> = async (request, context) => {
     }
     const { after, snapshot } = settings;
     const cursor =
-      after === '' ? cursorAfter(currentRevision) : await readableCursor(sinkRequest, after);
+      after === ''
+        ? cursorAfter(currentRevision)
+        : await readableCursor(sinkRequest, settings, after);
     const sink: Sink = { mode: 'active', cursor, settings, owner: ownerOf(context.client) };
     const body = encodeSink(snapshot ? restartedFromSnapshot(sink, currentRevision) : sink);
     // The expected version 0 means that the sink must not exist yet. If a concurrent request has
@@ -142,12 +145,16 @@ export const resume: Handler<'SinkResume'> = async ({ name, resync, after }, con
         problem: undefined,
         isRolledBack: undefined,
       };
-      if (after !== '') return movedTo(sink, await readableCursor(sinkRequest, after));
+      if (after !== '')
+        return movedTo(sink, await readableCursor(sinkRequest, sink.settings, after));
       if (!resync && isPausedByRollback(storedSink))
         throw new FailureException(conditionFailed('rolled-back', rollbackText(name)));
       const { oldest } = await sinkRequest.readRetention();
       if (resync) return resynced(sink, currentRevision, Date.now());
-      if (!isLost(sink, oldest)) return sink;
+      if (!isLost(sink, oldest)) {
+        await sinkRequest.authorizeHistory(sink.settings, sink.cursor.revision);
+        return sink;
+      }
       if (sink.settings.onGap === 'resync') return resynced(sink, currentRevision, Date.now());
       return throwCompacted(gapText(name, sink, oldest), oldest);
     },
@@ -189,12 +196,17 @@ function settingsOf(
 
 /**
  * Parses `after` as a cursor. Throws if it lies within a snapshot, or if the changes after it are
- * no longer in the history.
+ * no longer in the history, or in that of the caller.
  */
-async function readableCursor(sinkRequest: SinkRequest, after: string): Promise<Cursor> {
+async function readableCursor(
+  sinkRequest: SinkRequest,
+  range: FeedRange,
+  after: string,
+): Promise<Cursor> {
   const { revision, oldest } = await sinkRequest.readRetention();
   const cursor = sinkRequest.parseCursor(after, revision);
   if (cursor.snapshot !== undefined) refuseField('after is within a snapshot: use resync');
+  await sinkRequest.authorizeHistory(range, cursor.revision);
   if (!hasGap({ cursor }, oldest)) return cursor;
   return throwCompacted(
     `The changes up to revision ${oldest} are gone: after must be that revision or later.`,

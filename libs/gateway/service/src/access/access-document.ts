@@ -30,6 +30,8 @@ export interface Role {
    * older ignore this field. In the other lists, that verb would make the rules unreadable to them.
    */
   readonly create_permissions?: readonly string[];
+  /** The same for the verb `history`, which gateways of version 0.6.0 do not know. */
+  readonly history_permissions?: readonly string[];
 }
 
 /** The limits of one caller. They apply to each gateway separately. */
@@ -112,11 +114,12 @@ export function isRoleName(name: unknown): name is string {
 
 /** All permissions of a role: those for `parsePermission`, and those for `parseClaimPermission`. */
 export function permissionsByForm(role: Role): Record<'literal' | 'withClaims', readonly string[]> {
-  const { permissions, claim_permissions = [], create_permissions: creating = [] } = role;
-  const literalCreating = creating.filter((text) => !hasClaimPlaceholder(text));
+  const { permissions, claim_permissions = [] } = role;
+  const asWritten = [...(role.create_permissions ?? []), ...(role.history_permissions ?? [])];
+  const withoutClaims = asWritten.filter((text) => !hasClaimPlaceholder(text));
   return {
-    literal: [...permissions, ...literalCreating.map(unescapeClaims)],
-    withClaims: [...claim_permissions, ...creating.filter(hasClaimPlaceholder)],
+    literal: [...permissions, ...withoutClaims.map(unescapeClaims)],
+    withClaims: [...claim_permissions, ...asWritten.filter(hasClaimPlaceholder)],
   };
 }
 

@@ -34,6 +34,7 @@ export class Stores {
   readonly shares: Shares;
   readonly #limits: Limits;
   readonly #keyMonitor: KeyMonitor;
+  readonly #horizon: HistoryHorizon;
   /** An entry lives as long as the authenticator keeps its caller. */
   readonly #byCaller = new WeakMap<Caller, Store>();
 
@@ -53,6 +54,7 @@ export class Stores {
     this.shares = new Shares(limits.watchersMax, limits.openMeter);
     this.#gate = gate;
     this.#keyMonitor = keyMonitor;
+    this.#horizon = new HistoryHorizon(client);
   }
 
   /** Returns the store for one request, and counts that request against the user's rate limit. */
@@ -71,6 +73,7 @@ export class Stores {
         this.shares,
         this.#gate,
         this.#keyMonitor,
+        this.#horizon,
         caller,
       );
       store = { caller, client, kv: new KvApi(client, this.#kv.values.within(client)) };

@@ -147,8 +147,10 @@ export class CurrentWatch implements Watch {
     // to the client it is the same watch.
     const waitsForStore = this.#hasReportedOpen || this.#request.waitsForStore === true;
     this.#isFollowing = after !== undefined;
+    const isWithinWatch = this.#underlyingWatch !== undefined;
+    const request = { ...this.#request, after, waitsForStore, isWithinWatch };
     this.#underlyingWatch?.close();
-    this.#underlyingWatch = this.#parts.openWatch({ ...this.#request, after, waitsForStore }, sink);
+    this.#underlyingWatch = this.#parts.openWatch(request, sink);
   }
 
   #reportOpen(): void {

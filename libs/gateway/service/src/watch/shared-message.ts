@@ -7,7 +7,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
-  followUpOptions,
+  withinWatchOptions,
   type KvCluster,
   type KvEntry,
   type WatchedChange,
@@ -123,7 +123,7 @@ export class SharedMessage {
     if (!hasPrevious(change)) return undefined;
     const { namespace, key, record } = change;
     const atRevision = (record.modRevision - 1) as Revision;
-    const request = { namespace, key, atRevision, ...followUpOptions(record.modRevision) };
+    const request = { namespace, key, atRevision, ...withinWatchOptions(record.modRevision) };
     for (;;) {
       const watch = this.#waitingWatches.find(({ isClosed }) => !isClosed);
       if (watch === undefined) return undefined;

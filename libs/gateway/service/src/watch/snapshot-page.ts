@@ -4,7 +4,7 @@
  */
 import {
   boundsOf,
-  followUpOptions,
+  withinWatchOptions,
   type IndexMatch,
   type KvCluster,
   matchedChange,
@@ -47,7 +47,7 @@ const EMPTY: SnapshotPage = { kind: 'page', changes: [], resumeAt: undefined };
 
 /**
  * Reads one page for a watch of a single key, of an index query (`range.match`), or of a range of
- * keys. Each read uses `followUpOptions`, so it waits for the storage to reach `revision` without asking
+ * keys. Each read uses `withinWatchOptions`, so it waits for the storage to reach `revision` without asking
  * the leader.
  */
 export async function readSnapshotPage(
@@ -101,7 +101,7 @@ async function readRange(
     at: { revision, logTime: undefined },
     resumeAt,
   };
-  const answer = await client.query(query, followUpOptions(revision), TIMEOUT_MS);
+  const answer = await client.query(query, withinWatchOptions(revision), TIMEOUT_MS);
   return isFailure(answer) ? answer : answer.result;
 }
 
@@ -120,7 +120,7 @@ async function readMatches(
     at,
     resumeAt,
   };
-  const answer = await client.query(query, followUpOptions(revision), TIMEOUT_MS);
+  const answer = await client.query(query, withinWatchOptions(revision), TIMEOUT_MS);
   if (isFailure(answer)) return answer;
   const { page, spec } = answer.result;
   if (
@@ -152,7 +152,7 @@ async function readKey(
   atRevision: Revision,
 ): Promise<SnapshotPage | Failure> {
   const found = await client.get(
-    { namespace, key, atRevision, ...followUpOptions(atRevision) },
+    { namespace, key, atRevision, ...withinWatchOptions(atRevision) },
     TIMEOUT_MS,
   );
   if (isFailure(found)) return found;

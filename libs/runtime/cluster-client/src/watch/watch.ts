@@ -34,6 +34,8 @@ export interface WatchRequest {
   readonly timeoutMs: number;
   /** If true, the watch keeps trying to open during an outage, and `timeoutMs` limits each attempt. */
   readonly waitsForStore?: boolean;
+  /** True if this watch replaces one of the same request, which has reached `after`. */
+  readonly isWithinWatch?: boolean;
 }
 
 /** The caller's handle to a watch. */

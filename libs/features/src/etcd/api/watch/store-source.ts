@@ -1,5 +1,5 @@
 /** The store as a watch stream sees it, with the permissions of the stream's caller. */
-import { boundsOf, followUpOptions, type GetResult } from '@kvstore/cluster-client';
+import { boundsOf, withinWatchOptions, type GetResult } from '@kvstore/cluster-client';
 import { type Failure, FailureException } from '@kvstore/contract';
 import type { OperationContext } from '@kvstore/service';
 import type { Change } from '@kvstore/state-machine';
@@ -55,10 +55,10 @@ export function storeSource(
       if (found?.kind === 'found') return found;
       const { key, record } = change;
       const atRevision = (record.modRevision - 1) as Revision;
-      // `followUpOptions` makes the storage wait until it has applied the change, without asking the
+      // `withinWatchOptions` makes the storage wait until it has applied the change, without asking the
       // leader.
       const read = client.get(
-        { namespace, key, atRevision, ...followUpOptions(record.modRevision) },
+        { namespace, key, atRevision, ...withinWatchOptions(record.modRevision) },
         timeoutMs,
       );
       previousReads.set(change, read);

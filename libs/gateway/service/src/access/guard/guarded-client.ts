@@ -8,7 +8,8 @@
  * of the rules that allowed it. If that revision is outdated, the store rejects the command, which
  * is then authorized again. A read is authorized again if the rules changed while it ran.
  *
- * `Authorizer` decides. `GuardedWatches` and `GuardedAdmin` guard watches and administration.
+ * `Authorizer` decides. `GuardedWatches` and `GuardedAdmin` guard watches and administration,
+ * and `GuardedHistory` earlier values.
  *
  * A caller's `Standing` can change at each `await`, also after it was authorized. An isolated user
  * is a guest, or one confined by permissions that refer to the claims in its token.
@@ -41,7 +42,7 @@ import {
   type ResultOf,
   type WriteRequest,
 } from '@kvstore/state-machine';
-import type { Share } from '@kvstore/std';
+import type { Revision, Share } from '@kvstore/std';
 import type { Caller } from '../../auth/authenticator.ts';
 import { readCurrentPoint } from '../../kv/current-point.ts';
 import {
@@ -53,6 +54,8 @@ import type { Access } from '../access.ts';
 import { Authorizer, mayList, type NeedsOf } from './authorizer.ts';
 import { GuardedAdmin } from './guarded-admin.ts';
 import { GuardedWatches } from './guarded-watches.ts';
+import { GuardedHistory } from '../history/guarded-history.ts';
+import type { HistoryHorizon } from '../history/history-horizon.ts';
 import { refusalOfExistingKey, refusalOfFullQuota, withAbsenceChecks } from '../rights/creation.ts';
 import { refusalOfGuestIdempotencyKey, withGuestIdempotencyKey } from '../rights/guests.ts';
 import type { KeyMonitor, SampledKeys } from './key-monitor.ts';
@@ -118,6 +121,7 @@ export class GuardedClient implements KvCluster, ShareHolder {
   /** Samples the keys that are read and written, for `sampledKeys`. */
   readonly #keyMonitor: KeyMonitor;
   readonly #authorizer: Authorizer;
+  readonly #history: GuardedHistory;
   readonly #watches: GuardedWatches;
   #ownLeases: OwnLeases | undefined;
 
@@ -128,6 +132,7 @@ export class GuardedClient implements KvCluster, ShareHolder {
     shares: Shares,
     gate: WriteGate,
     keyMonitor: KeyMonitor,
+    horizon: HistoryHorizon,
     caller: Caller,
   ) {
     this.#client = client;
@@ -137,7 +142,15 @@ export class GuardedClient implements KvCluster, ShareHolder {
     this.#writeGate = gate;
     this.#keyMonitor = keyMonitor;
     this.#authorizer = new Authorizer(client, access, caller);
-    this.#watches = new GuardedWatches(client, access, limits, this.#authorizer, this);
+    this.#history = new GuardedHistory(client, this.#authorizer, horizon);
+    this.#watches = new GuardedWatches(
+      client,
+      access,
+      limits,
+      this.#authorizer,
+      this.#history,
+      this,
+    );
     this.admin = new GuardedAdmin(client, this.#authorizer);
   }
 
@@ -227,6 +240,11 @@ export class GuardedClient implements KvCluster, ShareHolder {
     return this.#authorizer.authorize(needsOfQuery, query);
   }
 
+  /** Checks that the caller's history of a query's keys reaches back to `revision`. */
+  refusalOfHistory(query: Query, revision: Revision): Promise<Failure | undefined> {
+    return this.#history.refusalAt(revision, () => needsOfQuery(query, this.definitionKinds));
+  }
+
   /** Checks the permission `cluster:write`. */
   refusalOfClusterWrite(timeoutMs: number): Promise<Failure | undefined> {
     return this.#authorizer.authorizeByLatestRules(needsOfClusterWrite, undefined, timeoutMs);
@@ -272,6 +290,11 @@ export class GuardedClient implements KvCluster, ShareHolder {
         const leaseRefusal = await pendingLeaseCheck;
         if (leaseRefusal !== undefined) return leaseRefusal;
       }
+      const pendingRangeCheck = user && this.#history.checkRanges(request);
+      if (pendingRangeCheck !== undefined) {
+        const rangeRefusal = await pendingRangeCheck;
+        if (rangeRefusal !== undefined) return rangeRefusal;
+      }
       const refusal =
         this.refusalOfIdempotencyKey(request.idempotencyKey) ??
         this.#limits.chargeWrite(user, request);
@@ -296,6 +319,8 @@ export class GuardedClient implements KvCluster, ShareHolder {
       if (user && creation) result = refusalOfExistingKey(user, creation, result) ?? result;
       if (user && isIsolated(user)) result = withoutQuotaUsage(result);
       if (user) result = refusalOfFullQuota(user, request, this.definitionKinds, result) ?? result;
+      if (user && request.kind === 'transaction' && request.idempotencyKey !== undefined)
+        result = await this.#history.checkedReplay(request, result);
       if (!hadOutdatedRules(result)) return result;
       // The next attempt uses the new rules, which the cluster client has already loaded.
       leftMs = Math.floor(deadlineMs - performance.now());
@@ -360,8 +385,12 @@ export class GuardedClient implements KvCluster, ShareHolder {
     if (rateLimited !== undefined) return rateLimited;
     this.#keyMonitor.read(request.namespace, request.key);
     const result = await this.#client.get(request, timeoutMs);
-    if (this.#access.revision === revision) return result;
-    return (await this.#authorizer.authorize(needsOfGet, request)) ?? result;
+    if (this.#access.revision !== revision) {
+      const lateRefusal = await this.#authorizer.authorize(needsOfGet, request);
+      if (lateRefusal !== undefined) return lateRefusal;
+    }
+    if (request.atRevision === undefined || request.isWithinWatch === true) return result;
+    return this.#history.checkedGet(request, request.atRevision, result, timeoutMs);
   }
 
   async query<Subject extends Query>(
@@ -384,15 +413,21 @@ export class GuardedClient implements KvCluster, ShareHolder {
     if (isFailure(answer)) return answer;
     // An index query needs a further check. Its permissions depend on the prefix that the index
     // covers, which is known only from the answer.
-    if (query.kind === 'index') {
-      const needs = () => needsOfIndex(query, answer.result as IndexResult);
-      return this.#authorizer.cachedRefusal(needs, undefined) ?? answer;
-    }
+    const needs = () =>
+      query.kind === 'index'
+        ? needsOfIndex(query, answer.result as IndexResult)
+        : needsOf(query, this.definitionKinds);
+    const indexRefusal =
+      query.kind === 'index' ? this.#authorizer.cachedRefusal(needs, undefined) : undefined;
+    if (indexRefusal !== undefined) return indexRefusal;
     const standing = this.#authorizer.standing;
     if (standing.kind === 'failure') return standing;
     if (standing.kind === 'unrestricted') return answer;
     const leaseRefusal = refusalOfLeaseQuery(standing.user, query);
-    return leaseRefusal ?? { ...answer, result: filterResult(standing.user, query, answer.result) };
+    if (leaseRefusal !== undefined) return leaseRefusal;
+    const filtered = { ...answer, result: filterResult(standing.user, query, answer.result) };
+    if (options.isWithinWatch === true) return filtered;
+    return this.#history.checkedAnswer(query, filtered, needs, timeoutMs);
   }
 
   watch(request: WatchRequest, sink: WatchSink): Watch {

@@ -4,6 +4,8 @@ import { type Failure, failure, isFailure } from '@kvstore/contract';
 import { crashIfInvariant, type Revision } from '@kvstore/std';
 import type { Access } from '../access.ts';
 import { type Authorizer, RULES_REFRESH_TIMEOUT_MS } from './authorizer.ts';
+import type { GuardedHistory } from '../history/guarded-history.ts';
+import { HorizonGate } from '../history/horizon-gate.ts';
 import { needsOfWatch } from '../rights/need.ts';
 import type { Limits } from '../rate-limits/limits.ts';
 import type { ShareHolder } from '../shares/shares.ts';
@@ -13,6 +15,7 @@ export class GuardedWatches {
   readonly #access: Access;
   readonly #limits: Limits;
   readonly #authorizer: Authorizer;
+  readonly #history: GuardedHistory;
   readonly #shareHolder: ShareHolder;
 
   constructor(
@@ -20,12 +23,14 @@ export class GuardedWatches {
     access: Access,
     limits: Limits,
     authorizer: Authorizer,
+    history: GuardedHistory,
     shareHolder: ShareHolder,
   ) {
     this.#client = client;
     this.#access = access;
     this.#limits = limits;
     this.#authorizer = authorizer;
+    this.#history = history;
     this.#shareHolder = shareHolder;
   }
 
@@ -81,6 +86,7 @@ export class GuardedWatches {
     const unsubscribe = this.#access.onChange(() => {
       const reason = this.#authorizer.cachedRefusal(needsOfWatch, request);
       if (reason !== undefined) endWithRefusal(reason);
+      else if (watch instanceof HorizonGate) watch.onRulesChanged();
     });
     const cleanUp = (): void => {
       const holdsSlot = !hasEnded && limitedUser !== undefined && rateLimited === undefined;
@@ -99,7 +105,7 @@ export class GuardedWatches {
       close();
       sink.end(reason, delivered);
     };
-    const watch = this.#client.watch(request, {
+    const watch = this.#watchWithinHistory(request, {
       open: (revision: Revision) => sink.open(revision),
       deliver: (revision) => sink.deliver(revision),
       end: (reason, delivered) => {
@@ -119,5 +125,12 @@ export class GuardedWatches {
       resume: () => watch.resume(),
       close,
     };
+  }
+
+  #watchWithinHistory(request: WatchRequest, sink: WatchSink): Watch {
+    if (request.after === undefined) return this.#client.watch(request, sink);
+    return new HorizonGate(this.#history, request, sink, (gated) =>
+      this.#client.watch(request, gated),
+    );
   }
 }

@@ -115,6 +115,17 @@ test('different logins never share a key, whatever their names and the separator
   });
 });
 
+test('the verb history is stored where earlier releases do not parse it', () => {
+  const permissions = ['kvstore:*', 'kvstore:history:a/${sub}/*', 'kvstore:history'];
+  const role = storedRole({ name: 'reader', permissions });
+  expect(role).toEqual({
+    name: 'reader',
+    permissions: ['kvstore:*'],
+    history_permissions: permissions.slice(1),
+  });
+  expect(writtenRole(role).permissions).toEqual(permissions);
+});
+
 test('the verb create is stored where earlier releases do not parse it', () => {
   const permissions = ['kvstore:read', 'kvstore:create:a/${sub}/*', 'kvstore:create:$${b}'];
   const role = storedRole({ name: 'sender', permissions });

@@ -5,6 +5,7 @@
  *   kvstore:write    put, delete, use leases and locks
  *   kvstore:create   put a key that does not exist, without expiry; `write` includes it
  *   kvstore:list     list keys
+ *   kvstore:history  as an isolated user, read what was replaced more than two minutes ago; `*` omits it
  *   cluster:read     read the status, members and quotas
  *   cluster:write    change members, leader, history, quotas, sinks, mirrors and schemas; reseal
  *   cluster:access   manage roles and users
@@ -22,7 +23,7 @@ import { nearestName } from '@kvstore/std';
 import { ALL_KEYS, type KeyRange, keysWithPrefix, onlyKey } from './key-range.ts';
 
 const VERBS = {
-  kvstore: ['read', 'write', 'create', 'list'],
+  kvstore: ['read', 'write', 'create', 'list', 'history'],
   cluster: ['read', 'write', 'access'],
   backup: ['read', 'write'],
 } as const;
@@ -45,7 +46,7 @@ export function parsePermission(text: string): Permission | string {
     ? VERBS[name as Service]
     : undefined;
   if (verbs === undefined) return unknownPartMessage(text, name, Object.keys(VERBS));
-  const grantedVerbs = verbs.filter((each) => verb === '*' || verb === each);
+  const grantedVerbs = verbs.filter((each) => (verb === '*' ? each !== 'history' : verb === each));
   if (grantedVerbs.length === 0) return unknownPartMessage(text, verb, [...verbs, '*']);
   const service = name as Service;
   if (rest.length === 0) return { service, verbs: grantedVerbs, keys: ALL_KEYS };
@@ -58,6 +59,10 @@ export function parsePermission(text: string): Permission | string {
 
 export function isCreatePermission(text: string): boolean {
   return /^kvstore:create(:|$)/.test(text);
+}
+
+export function isHistoryPermission(text: string): boolean {
+  return /^kvstore:history(:|$)/.test(text);
 }
 
 /** A trailing `*` makes the text a prefix. */

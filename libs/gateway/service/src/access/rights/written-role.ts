@@ -1,6 +1,6 @@
 /**
  * Converts between a role as administrators write it, with one list of permissions, and the stored
- * form, which lists `create` and claim-based permissions separately (ADR 38). The latter have a
+ * form, which lists `create`, `history` and claim-based permissions separately (ADR 38). The latter have a
  * placeholder like `${sub}`, which is filled in with a claim of the caller's token. In the written
  * form, `$${` stands for a literal `${`.
  */
@@ -12,26 +12,30 @@ import {
   separatorsOf,
   unescapeClaims,
 } from './claim-permission.ts';
-import { isCreatePermission } from './permission.ts';
+import { isCreatePermission, isHistoryPermission } from './permission.ts';
 
 type WrittenRole = Pick<Role, 'name' | 'permissions'>;
 
 export function storedRole({ name, permissions }: WrittenRole): Role {
   const creating = permissions.filter(isCreatePermission);
-  const others = permissions.filter((text) => !isCreatePermission(text));
+  const history = permissions.filter(isHistoryPermission);
+  const others = permissions.filter(
+    (text) => !isCreatePermission(text) && !isHistoryPermission(text),
+  );
   const withClaims = others.filter(hasClaimPlaceholder);
   return {
     name,
     permissions: others.filter((text) => !hasClaimPlaceholder(text)).map(unescapeClaims),
     ...(withClaims.length > 0 && { claim_permissions: withClaims }),
     ...(creating.length > 0 && { create_permissions: creating }),
+    ...(history.length > 0 && { history_permissions: history }),
   };
 }
 
 export function writtenRole(role: Role): WrittenRole {
-  const { name, permissions, claim_permissions = [], create_permissions = [] } = role;
-  const all = [...permissions.map(escapeClaims), ...claim_permissions, ...create_permissions];
-  return { name, permissions: all };
+  const { claim_permissions = [], create_permissions = [], history_permissions = [] } = role;
+  const asWritten = [...claim_permissions, ...create_permissions, ...history_permissions];
+  return { name: role.name, permissions: [...role.permissions.map(escapeClaims), ...asWritten] };
 }
 
 /** Returns warnings about valid permissions that may not mean what their author expects. */

@@ -259,7 +259,12 @@ export class WindowWatch implements Watch {
     if (this.#isClosed) return;
     this.#waiting.clear();
     this.#underlying.close();
-    const request = { ...this.#request, after: this.#waitsAt, waitsForStore: true };
+    const request = {
+      ...this.#request,
+      after: this.#waitsAt,
+      waitsForStore: true,
+      isWithinWatch: true,
+    };
     this.#underlying = this.#watch(request, () => (this.#waitsAt = undefined));
   }
 
