@@ -192,7 +192,7 @@ export interface WatchedEvent {
 }
 
 export interface Violation {
-  readonly rule: 'once' | 'definite-error' | 'rights' | 'watch' | 'progress' | 'quota';
+  readonly rule: 'once' | 'definite-error' | 'rights' | 'watch' | 'progress' | 'quota' | 'history';
   readonly reason: string;
   readonly calls: readonly Call[];
 }

@@ -10,6 +10,11 @@ export const READER = 'ida';
 export const PEOPLE = [...OWNERS, READER] as const;
 export type Person = (typeof PEOPLE)[number];
 
+/** All people have this role. It gives them `kvstore:history` until the guest phase, because a seed may take minutes. */
+export const HISTORY_ROLE = 'historian';
+/** Has no permission before the guest phase. */
+export const GUEST_ROLE = 'guest';
+
 export const SHARED_FOLDER = 'shared/';
 /** Its keeper may do anything here. The other owners may only create keys. */
 export const INBOX_FOLDER = 'inbox/';
@@ -17,7 +22,7 @@ export const INBOX_KEEPER = 'ann' satisfies Person;
 /** Loses the shared folder again and again under the fault `roles-change`. */
 export const SUSPENDED_PERSON = 'bob' satisfies Person;
 /** May only read the shared folder. */
-const VISITOR = 'eve' satisfies Person;
+export const VISITOR = 'eve' satisfies Person;
 
 export interface Need {
   readonly verb: 'read' | 'write' | 'create';

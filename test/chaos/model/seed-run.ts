@@ -1,21 +1,23 @@
 /**
  * One seed of the model: a store is filled and aged, callers work densely, then with all kinds of actions without
  * faults and with them, and after the repair they repeat what has failed. Then the store's changes are read, and the
- * rules are checked.
+ * rules are checked. At last, guests try to read what was replaced long ago.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Dice } from '@kvstore/testing';
+import { satisfies } from 'semver';
 import { NEWEST_RELEASE, releasedPackage } from '../../releases/fixtures.ts';
 import { bulkAction } from './actions/catalogue.ts';
-import type { Caller } from './callers/caller.ts';
+import { Caller } from './callers/caller.ts';
 import { CallerFaults } from './callers/caller-faults.ts';
 import { castOf } from './callers/cast.ts';
 import { workDensely } from './callers/dense-phase.ts';
+import { GuestPhase } from './callers/guest-phase.ts';
 import { restoreRunningJobs } from './callers/restored-jobs.ts';
 import { Workload } from './callers/workload.ts';
 import { type Circumstances, circumstancesOf } from './circumstances.ts';
 import { History } from './history.ts';
-import { OWNERS, Rights } from './people.ts';
+import { OWNERS, Rights, VISITOR } from './people.ts';
 import type { Product } from './product.ts';
 import { keepEvidence, type SeedReport } from './report.ts';
 import { ChangeLog } from './rules/change-log.ts';
@@ -88,7 +90,13 @@ class SeedRun {
     const initial = await this.#prepare().catch(this.#stuck);
     if (initial === undefined) return { history, log: undefined };
     await this.#work(initial.revision).catch(this.#stuck);
-    return { history, log: await this.#readLog(initial).catch(this.#stuck) };
+    const log = await this.#readLog(initial).catch(this.#stuck);
+    if (log !== undefined && this.#limitsHistory) await this.#workAsGuests().catch(this.#stuck);
+    return { history, log };
+  }
+
+  get #limitsHistory(): boolean {
+    return this.#rights.hasRoles && satisfies(this.#product.version, '>=0.7.0');
   }
 
   async #prepare(): Promise<Snapshot> {
@@ -100,6 +108,7 @@ class SeedRun {
     const initial = await admin.snapshot();
     this.#expectNo('the aged store differs', difference(written, initial.entries, 'written'));
     await admin.limitFolders();
+    if (this.#limitsHistory) await admin.grantHistory();
     return initial;
   }
 
@@ -162,6 +171,24 @@ class SeedRun {
     return log;
   }
 
+  /** One person keeps its login. The others work without one. */
+  async #workAsGuests(): Promise<void> {
+    await this.#admin.admitGuests();
+    const { logins, folder } = this.#deployment;
+    const credentials = { ann: {}, bob: {}, ida: {}, [VISITOR]: logins.credentials[VISITOR] };
+    const [proxies, history] = [await this.#startProxies(), new History()];
+    try {
+      const callers = this.#cast(0, proxies, history, { ...logins, credentials }).map((caller) => {
+        const { name, person, wire, scene } = caller;
+        return person === VISITOR ? caller : new Caller(`guest-${name}`, person, wire, scene);
+      });
+      const phase = new GuestPhase(callers, history, this.#admin, this.#ownDice());
+      this.#history.violations.push(...(await phase.run(folder)));
+    } finally {
+      for (const proxy of proxies) proxy.stop();
+    }
+  }
+
   async #readUsages(): Promise<void> {
     for (const person of OWNERS)
       this.#usages.push(await this.#admin.usageOf(this.#rights.folderOf(person)));
@@ -184,14 +211,19 @@ class SeedRun {
     return Promise.all(route === 'direct' ? [] : deployment.gateways.map(start));
   }
 
-  #cast(base: number, proxies: readonly FaultyProxy[]): Caller[] {
+  #cast(
+    base: number,
+    proxies: readonly FaultyProxy[],
+    history = this.#history,
+    logins = this.#deployment.logins,
+  ): Caller[] {
     const deployment = this.#deployment;
     const { drawTimeoutMs, fetchToken } = this.#faults;
     // Larger batches would only make all callers wait for the rate limit.
     const keysMax = this.#circumstances.limits === 'rate' ? 1.3 * REQUESTS_PER_SECOND : Infinity;
     return castOf({
       scene: {
-        history: this.#history,
+        history,
         rights: this.#rights,
         base,
         keysMax,
@@ -200,7 +232,7 @@ class SeedRun {
         drawTimeoutMs,
       },
       dice: this.#dice,
-      logins: deployment.logins,
+      logins,
       Client: this.#product.Client,
       transport: this.#circumstances.transport,
       httpAddresses: () =>

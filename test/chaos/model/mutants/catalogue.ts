@@ -171,4 +171,28 @@ export const MUTANTS: readonly ProductMutant[] = [
       },
     ],
   },
+  {
+    id: 'old-watch',
+    title: 'the watch of a guest may begin before its horizon',
+    breaks: ['history'],
+    edits: [
+      {
+        file: `${SERVICE}/watch/current-watch.ts`,
+        find: 'const isWithinWatch = this.#underlyingWatch !== undefined;',
+        replace: 'const isWithinWatch = true;',
+      },
+    ],
+  },
+  {
+    id: 'old-version',
+    title: 'a guest gets a version from before its horizon, if the key still exists',
+    breaks: ['history'],
+    edits: [
+      {
+        file: `${SERVICE}/access/history/guarded-history.ts`,
+        find: 'kept.entry.modRevision <= atRevision ? kept : refusal',
+        replace: 'kept.entry.modRevision > 0 ? result : refusal',
+      },
+    ],
+  },
 ];

@@ -3,7 +3,7 @@ import { deepStrictEqual } from 'node:assert';
 import type { OperationName, ReplyOf, RequestOf } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import type { Circumstances } from '../circumstances.ts';
-import { PEOPLE, permissionsOf, Rights } from '../people.ts';
+import { GUEST_ROLE, HISTORY_ROLE, PEOPLE, permissionsOf, READER, Rights } from '../people.ts';
 import type { Change, StoredEntry } from '../rules/change.ts';
 import { FOLDER_QUOTA, type FolderUsage } from '../rules/folder-quota.ts';
 import { digestOf, type WireEntry } from '../values.ts';
@@ -59,14 +59,30 @@ export class Administrator {
     if (!new Rights(login).hasRoles) return;
     for (const role of PEOPLE)
       await this.insist('RoleSet', { role, permissions: permissionsOf(role) });
+    await this.insist('RoleSet', { role: HISTORY_ROLE, permissions: [] });
     if (login === 'jwt') return;
     await this.insist('RoleSet', { role: 'admin', permissions: ['cluster:*'] });
     for (const username of ['admin', ...PEOPLE]) {
       const password = login === 'password' && { password: passwordOf(username) };
-      await this.call('UserSet', { username, roles: [username], auth_method: login, ...password });
+      await this.call('UserSet', {
+        username,
+        roles: [username, HISTORY_ROLE],
+        auth_method: login,
+        ...password,
+      });
       // The person's rights are checked by every later call, and this change must keep them.
       if (username !== 'admin') await this.call('UserSet', { username, watches: WATCHES_MAX });
     }
+  }
+
+  async grantHistory(): Promise<void> {
+    await this.insist('RoleSet', { role: HISTORY_ROLE, permissions: ['kvstore:history'] });
+  }
+
+  /** Also takes `kvstore:history` from the people. */
+  async admitGuests(): Promise<void> {
+    await this.insist('RoleSet', { role: HISTORY_ROLE, permissions: [] });
+    await this.insist('RoleSet', { role: GUEST_ROLE, permissions: permissionsOf(READER) });
   }
 
   /** The dense phase has this quota in every seed. */
@@ -119,10 +135,10 @@ export class Administrator {
     return (await this.call('List', { limit: 1, keys_only: true })).revision ?? 0;
   }
 
-  async snapshot(): Promise<Snapshot> {
+  async snapshot(prefix = ''): Promise<Snapshot> {
     const entries: StoredEntry[] = [];
     for (let cursor: string | undefined; ;) {
-      const page = await this.call('List', { limit: 1_000, ...(cursor && { cursor }) });
+      const page = await this.call('List', { prefix, limit: 1_000, ...(cursor && { cursor }) });
       const { revision = 0 } = page;
       for (const entry of page.entries ?? []) entries.push(await this.#stored(entry, revision));
       cursor = page.next_cursor;

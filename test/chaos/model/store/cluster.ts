@@ -11,7 +11,7 @@ import type { Layout } from '../../../support/cluster-process.ts';
 import { type Scenario, setupOf } from '../../scenarios.ts';
 import { stateViolations, untilWhole } from '../../trial.ts';
 import type { Circumstances } from '../circumstances.ts';
-import { configure, type Deployment, FAULT_MS } from './deployment.ts';
+import { configure, type Deployment, FAULT_MS, needsClocks } from './deployment.ts';
 import { authorizationOf, type Logins } from './logins.ts';
 import { scenarioOf } from './outages.ts';
 
@@ -33,7 +33,9 @@ export async function startCluster(
     );
   const site = await FaultSite.launch({
     flags: layout === 'services' ? [...flags, '--gateways', String(circumstances.threads)] : flags,
-    needs: [...needs, configured, ...(circumstances.age === 'compacted' ? [settableClocks] : [])],
+    needs: [
+      ...new Set([...needs, configured, ...(needsClocks(circumstances) ? [settableClocks] : [])]),
+    ],
     main: supervisorOf(build),
   });
   const logins = site.provided(configured);

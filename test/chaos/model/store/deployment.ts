@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Circumstances } from '../circumstances.ts';
+import { Rights } from '../people.ts';
 import { type Logins, prepareLogins, type Surroundings } from './logins.ts';
 
 export interface Deployment {
@@ -22,6 +23,11 @@ export interface Deployment {
 
 /** How long a fault of the processes lasts, unless the catalogue names a time. */
 export const FAULT_MS = 1_000;
+
+/** Clocks jump before a store is compacted, and in the guest phase. */
+export function needsClocks({ age, login }: Circumstances): boolean {
+  return age === 'compacted' || new Rights(login).hasRoles;
+}
 
 /** Turns the circumstances into files and variables. */
 export function configure(

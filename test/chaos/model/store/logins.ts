@@ -8,7 +8,7 @@ import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import type { Preparation } from '../../../faults/site.ts';
 import { hasSlapd, PEOPLE as DIRECTORY, startSlapd } from '../../../support/peers/slapd.ts';
 import type { Circumstances } from '../circumstances.ts';
-import { PEOPLE, type Person } from '../people.ts';
+import { GUEST_ROLE, HISTORY_ROLE, PEOPLE, type Person, Rights } from '../people.ts';
 
 export interface Credentials {
   readonly token?: string;
@@ -38,6 +38,11 @@ export async function prepareLogins(
 ): Promise<Logins> {
   const authority = tls ? prepareTls(surroundings) : undefined;
   const admin = login === 'none' ? {} : prepareToken(surroundings);
+  if (new Rights(login).hasRoles)
+    surroundings.setVariables({
+      KVSTORE_GUEST_ROLES: GUEST_ROLE,
+      KVSTORE_GUEST_NAMESPACES: 'default',
+    });
   const issuers: Record<typeof login, () => Issue | Promise<Issue>> = {
     none: () => () => admin,
     token: () => () => admin,
@@ -108,7 +113,11 @@ async function prepareIssuer({ folder, setVariables }: Surroundings): Promise<Is
   const { publicKey, privateKey } = await generateKeyPair('ES256');
   const file = join(folder, 'jwks.json');
   writeFileSync(file, JSON.stringify({ keys: [await exportJWK(publicKey)] }));
-  const mappings = PEOPLE.map((group) => ({ group, roles: [group], namespaces: ['*'] }));
+  const mappings = PEOPLE.map((group) => ({
+    group,
+    roles: [group, HISTORY_ROLE],
+    namespaces: ['*'],
+  }));
   setVariables({
     KVSTORE_JWT_ISSUER: ISSUER,
     KVSTORE_JWT_AUDIENCE: AUDIENCE,

@@ -7,7 +7,7 @@ import { preloaded } from '../../../faults/preloaded/preloaded.ts';
 import { NodeProcess } from '../../../support/node-process.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import type { Circumstances } from '../circumstances.ts';
-import { configure, type Deployment, FAULT_MS } from './deployment.ts';
+import { configure, type Deployment, FAULT_MS, needsClocks } from './deployment.ts';
 import { OUTAGES_OF_ONE_NODE } from './outages.ts';
 
 export async function startStandalone(
@@ -20,7 +20,7 @@ export async function startStandalone(
   const env = {
     KVSTORE_HTTP_PORT: String(await freePort()),
     KVSTORE_GRPC_PORT: String(await freePort()),
-    ...(circumstances.age === 'compacted' && preloaded(folder, 'clock')),
+    ...(needsClocks(circumstances) && preloaded(folder, 'clock')),
   };
   const logins = await configure(circumstances, {
     folder,

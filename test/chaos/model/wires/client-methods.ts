@@ -75,8 +75,9 @@ export const CLIENT_METHODS: Methods = {
     const { keys, bytes, revision } = await kv.usage(prefix, options);
     return { keys, bytes, revision };
   },
-  async Aggregate(kv, { prefix = '', field = '' }, options) {
-    const { count, sum = 0, revision } = await kv.aggregate(prefix, { ...options, field });
+  async Aggregate(kv, { prefix = '', field = '', revision: at }, options) {
+    const read = { ...options, field, ...(at && { revision: at }) };
+    const { count, sum = 0, revision } = await kv.aggregate(prefix, read);
     return { count, sum, revision };
   },
   async Traverse(kv, { index, start = [], follow, prefix = '' }, options) {
