@@ -22,6 +22,9 @@ test('a user with a key prefix checks the health of the store, and keeps session
   await admin.call('RoleSet', { role: 'app', permissions: ['kvstore:*'] });
   const user = { username: 'shop', password: PASSWORD };
   await admin.call('UserSet', { ...user, roles: ['app'], namespace_prefix: 'app:' });
+  await using restricted = new KvClient(rest, { user, namespace: 'sessions' });
+  await expect(restricted.get('app:a')).rejects.toThrow('kvstore user set --in-namespace');
+  await admin.call('UserSet', { username: user.username, namespaces: ['default', 'sessions'] });
   let areReadsLost = false;
   const losingReads: Fetch = (url, request) =>
     areReadsLost && url.includes('app') ? Promise.reject(new Error('gone')) : fetch(url, request);

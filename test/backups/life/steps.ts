@@ -65,7 +65,7 @@ async function changeUsers(life: Life): Promise<void> {
   const name = life.pick(USERS.slice(1));
   if (users.delete(name)) await api.json('DELETE', `admin/users/${name}`);
   else {
-    await setUser(name, { roles: ['app'], namespace_prefix: 'app/' });
+    await setUser(name, { roles: ['app'], namespace_prefix: 'app/', namespaces: ['*'] });
     users.add(name);
   }
   life.state = { ...state, users: [...users].toSorted() };

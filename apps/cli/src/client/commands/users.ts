@@ -40,7 +40,7 @@ const setLimit: ClientCommand = {
     }
     const request = { namespace, ...namedFields(given, rates) };
     const { limit, ...reply } = await kv.call('LimitSet', request).catch(explainOlderGateway);
-    await output.printDocument({ ...limit, ...reply });
+    await output.printDocument({ ...withoutUnset(limit), ...reply });
   },
 };
 
@@ -109,9 +109,14 @@ const setUser: ClientCommand = {
     };
     const { user, ...reply } = await kv.call('UserSet', request).catch(explainOlderGateway);
     const namespaces = user?.namespaces?.length ? user.namespaces : ['*'];
-    await output.printDocument({ ...user, namespaces, ...reply });
+    await output.printDocument({ ...withoutUnset(user), namespaces, ...reply });
   },
 };
+
+/** A limit of 0 is no limit, and would be misread. */
+function withoutUnset(fields: object = {}): Row {
+  return Object.fromEntries(Object.entries(fields).filter(([, each]) => each !== 0 && each !== ''));
+}
 
 /** Rejects an empty password, which the store would read as "keep the password". */
 async function readPassword(file: string): Promise<string> {

@@ -5,6 +5,7 @@
 import { failure, type Failure } from '@kvstore/contract';
 import { isUtf8 } from 'node:buffer';
 import { prefixEnd } from '@kvstore/std';
+import { DEFAULT_NAMESPACE } from '../../kv/kv-input.ts';
 import type { KeyRange } from './key-range.ts';
 import type { KnownUser } from './known-user.ts';
 import { isSeriesKey, type KeyNeed, type Need } from './need.ts';
@@ -35,7 +36,7 @@ export function permissionDenied(user: KnownUser, need: Need): Failure {
     : '';
   return failure(
     'PERMISSION_DENIED',
-    `${username} lacks ${permission}${keysClause} in ${where}. That permission is granted for ${grantedRangesText(user, need)}.${remedy}${hintForCreator(user, need)}${hintFor(user)}`,
+    `${username} lacks ${permission}${keysClause} in ${where}. That permission is granted for ${grantedRangesText(user, need)}.${remedy}${hintForCreator(user, need)}${hintForPrefix(user, need)}${hintFor(user)}`,
   );
 }
 
@@ -44,6 +45,13 @@ function hintForCreator(user: KnownUser, need: KeyNeed): string {
   if (need.keys !== 'some' && isSeriesKey(need.keys.from))
     return ' In a series, kvstore:create allows only an append without a retention.';
   return ' kvstore:create allows only the put of a new key, without a time to live or a lease. A transaction with comparisons must also require that key to be missing.';
+}
+
+/** A key prefix that was set without namespaces holds only in `default`. */
+function hintForPrefix({ namespace_prefix: prefix, namespaces }: KnownUser, need: KeyNeed): string {
+  const isOnlyInDefault = prefix !== undefined && namespaces?.join() === DEFAULT_NAMESPACE;
+  if (!isOnlyInDefault || need.namespace === DEFAULT_NAMESPACE) return '';
+  return ' An administrator can allow other namespaces with `kvstore user set --in-namespace`.';
 }
 
 function hintFor({ isGuest, warnings }: KnownUser): string {

@@ -39,6 +39,10 @@ const TRIES_MAX = 10;
 const HTTP_CONFLICT = 409;
 const RETRY_AFTER_MS = 1_000;
 
+/** How a reply shows the fields that the document leaves out. */
+const NO_RATES = { requests_per_second: 0, bytes_per_second: 0 };
+const UNRESTRICTED = { namespace_prefix: '', namespaces: [], ...NO_RATES, watches: 0 };
+
 interface StoredRules {
   readonly document: AccessDocument;
   readonly revision: number;
@@ -98,7 +102,8 @@ export const accessHandlers = {
       user = changedUser(before, change);
       return { ...rest, users: [...users.filter((each) => each !== before), user] };
     });
-    return isFailure(result) ? result : { ...result, user: user && withoutPasswordHash(user) };
+    if (isFailure(result)) return result;
+    return { ...result, user: user && { ...UNRESTRICTED, ...withoutPasswordHash(user) } };
   },
   UserDelete: async ({ username }, context) => {
     const result = await editRules(context, (document) => {
@@ -137,7 +142,7 @@ export const accessHandlers = {
       const hasLimit = requests !== undefined || bytes !== undefined;
       return { ...rest, limits: hasLimit ? [...others, limit] : others };
     });
-    return isFailure(result) ? result : { ...result, limit };
+    return isFailure(result) ? result : { ...result, limit: { ...NO_RATES, ...limit } };
   },
 } satisfies Partial<Handlers>;
 
