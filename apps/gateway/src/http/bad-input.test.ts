@@ -372,7 +372,13 @@ test.each(complete)(
 /** The parts of an answer that must be the same from both edges. */
 function same({ status, headers, text }: Answer): object {
   const { 'x-request-id': id = '', date: _, connection: __, 'keep-alive': ___, ...rest } = headers;
-  return { status, rest, text: text.replace(id, 'ID') };
+  // The ids are counted, so two answers can have ids of different lengths.
+  const lengthWithoutId = Number(rest['content-length']) - (text.includes(id) ? id.length : 0);
+  return {
+    status,
+    rest: { ...rest, 'content-length': lengthWithoutId },
+    text: text.replace(id, 'ID'),
+  };
 }
 
 test('a chunked value over the limit is refused before its end', async () => {
