@@ -8,7 +8,7 @@
 import type { Config } from '@kvstore/config';
 import { failure, type Failure } from '@kvstore/contract';
 import { StartError } from '@kvstore/lifecycle';
-import { isLoopback } from '@kvstore/std';
+import { isLoopback, manualPage } from '@kvstore/std';
 import type { Rules } from '../rights/rules.ts';
 
 export interface ProtectionSettings {
@@ -31,8 +31,7 @@ const MARKED = closure(
   'this store needs credentials, and this gateway is configured without any',
   'Set auth_token_file (a new token works, too), or the tls.client_auth or group_roles that the store had. To let everybody in, start once with --open-access true (KVSTORE_OPEN_ACCESS=true).',
 );
-const EXPOSED_REMEDY =
-  'Set auth_token_file to a file with a token. If only trusted clients can reach the ports, set --isolated-network true (KVSTORE_ISOLATED_NETWORK=true) instead.';
+const EXPOSED_REMEDY = `Set auth_token_file, as ${manualPage('operate/security')} shows. If only trusted clients can reach the ports, set --isolated-network true (KVSTORE_ISOLATED_NETWORK=true) instead.`;
 
 /** Throws `StartError`. */
 export function protectionSettings(
