@@ -1,14 +1,15 @@
 /** Carries out requests with the methods that a program would use. Other requests go through `kv.call`. */
-import type {
-  CallOptions,
-  Entry,
-  KvClient,
-  OperationName,
-  Page,
-  ReadOptions,
-  ReplyOf,
-  RequestOf,
-  WriteConditions,
+import {
+  type CallOptions,
+  type Entry,
+  indexRange,
+  type KvClient,
+  type OperationName,
+  type Page,
+  type ReadOptions,
+  type ReplyOf,
+  type RequestOf,
+  type WriteConditions,
 } from '@kvstore/client';
 import { JSON_TYPE, type WireEntry } from '../values.ts';
 import { CallError } from './wire.ts';
@@ -60,8 +61,9 @@ export const CLIENT_METHODS: Methods = {
   async IndexQuery(kv, request, options) {
     const { name, prefix = '', eq = [], limit = 100, cursor, reverse = false } = request;
     const read = { ...readOptionsOf(request, options), prefix };
-    if (request.count_only) return { count: await kv.countMatches(name, eq, read) };
-    return pageOf(await kv.findPage(name, eq, { ...read, limit, cursor, reverse }), wireEntryOf);
+    const match = eq.length === 0 ? indexRange() : eq;
+    if (request.count_only) return { count: await kv.countMatches(name, match, read) };
+    return pageOf(await kv.findPage(name, match, { ...read, limit, cursor, reverse }), wireEntryOf);
   },
   async History(kv, { key = '', limit }, options) {
     const entries = [];
