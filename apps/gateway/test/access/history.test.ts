@@ -127,7 +127,9 @@ describe.each([
     const next = (cursor: unknown) => kv.call('List', { prefix: folder, cursor: String(cursor) });
     const refusal = (await next(page.next_cursor).catch((error: unknown) => error)) as KvError;
     expect(refusal).toMatchObject(TOO_OLD);
-    expect(await next(refusal.details['next_cursor'])).toMatchObject({ entries: [{ value: 'new' }] });
+    expect(await next(refusal.details['next_cursor'])).toMatchObject({
+      entries: [{ value: 'new' }],
+    });
     const batch = { keys: [`${folder}a`, phone], revision: page.revision ?? 0 };
     expect((await kv.call('BatchGet', batch)).results).toMatchObject([
       { status: 'ok' },

@@ -84,7 +84,13 @@ export class GuestPhase {
     const log = new ChangeLog(base, entries, await admin.changes(base));
     const watches = history.watches.slice(firstLateWatch);
     const violations = [
-      ...historyViolations(log, { revision: aged, youngFrom, youngUntil, reads: this.#reads, watches }),
+      ...historyViolations(log, {
+        revision: aged,
+        youngFrom,
+        youngUntil,
+        reads: this.#reads,
+        watches,
+      }),
       ...watchViolations(log, history.watches),
       ...history.violations,
     ];
@@ -148,7 +154,8 @@ export class GuestPhase {
   /** Only a watch from before the horizon that may not start over stays refused. */
   async #untilWatchesAreCurrent(youngFrom: number): Promise<void> {
     const served = this.#watchers.filter(
-      ({ query: { fromRevision = youngFrom, mayStartOver } }) => mayStartOver || fromRevision >= youngFrom,
+      ({ query: { fromRevision = youngFrom, mayStartOver } }) =>
+        mayStartOver || fromRevision >= youngFrom,
     );
     await this.#admin.insist('BatchDelete', { keys: KEYS });
     const last = await this.#admin.revision();
