@@ -29,7 +29,8 @@ const blocks = [...readPages().keys()].flatMap((page) =>
 );
 
 withOpenssl.each(blocks)('%s, block %d', async (page, _, code) => {
-  if (/^scrape_configs:/m.test(code)) return checkByPrometheus(code);
+  if (/^scrape_configs:/m.test(code)) return checkByPrometheus('config', code);
+  if (/^groups:/m.test(code)) return checkByPrometheus('rules', code);
   if (/^services:/m.test(code)) return checkByCompose(code);
   if (/\/kubernetes(-rules)?\.md$/.test(page)) return checkByHelm(code);
   if (/^ +vault:/m.test(code)) return startWithVault(code);
@@ -42,10 +43,10 @@ function file(name: string, content: string): string {
   return join(directory.path, name);
 }
 
-function checkByPrometheus(code: string): void {
+function checkByPrometheus(kind: 'config' | 'rules', code: string): void {
   const result = promtool(
     'check',
-    'config',
+    kind,
     file('prometheus.yaml', code.replace('deploy/', `${root}/deploy/`)),
   );
   needs(result !== undefined, 'promtool');
