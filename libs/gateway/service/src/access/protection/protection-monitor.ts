@@ -104,7 +104,8 @@ export class ProtectionMonitor {
     this.#reported = closure;
     clearTimeout(this.#refreshTimer);
     if (closure === undefined) return;
-    const refresh = () => this.#access.refreshFromReplica().then(() => this.#report(), crash);
-    this.#refreshTimer = setTimeout(() => void refresh(), REFRESH_WHILE_CLOSED_MS).unref();
+    const refresh = () => this.#access.refreshFromReplica().then(() => this.#report());
+    this.#refreshTimer = setTimeout(() => void refresh().catch(crash), REFRESH_WHILE_CLOSED_MS);
+    this.#refreshTimer.unref();
   }
 }
