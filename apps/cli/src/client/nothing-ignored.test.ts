@@ -211,6 +211,7 @@ test.each([
   ['user set ann --new-password-file /dev/null', '/dev/null has no password'],
   ['user set ann --new-password-file package.json', 'package.json has more than one line'],
   ['series delete s --from 1798372800', 'it looks like seconds, so add --time-unit s'],
+  ['series append s 1 --time 1798372800', 'it looks like seconds, so add --time-unit s'],
   ['series delete s --from 2027', 'write a full date'],
   ['series delete s --time-zone UTC', '--time-zone has no effect'],
   ['import f --separator tab', '--separator needs --key-column'],

@@ -12,6 +12,7 @@ import type { ClientCommand } from '../client-command.ts';
 import { toJsonNumber } from '../csv/numbers.ts';
 import { choiceOf, CSV_OPTIONS, csvOptionsOf } from '../csv/options.ts';
 import { SHOWN_MAX } from '../import/dry-run.ts';
+import { checkFileName, formatByName } from '../import/file-name.ts';
 import { withSource } from '../import/source.ts';
 import { quoted } from '../json-scanner.ts';
 import type { Output, Row } from '../output.ts';
@@ -70,7 +71,7 @@ const append: ClientCommand = {
   },
   async run({ kv, output }, args) {
     const [name = '', value = ''] = args.words;
-    const [time] = parseTimes(args, ['time'], notice);
+    const [time] = parseTimes(args, ['time']);
     const sample = { value: sampleValue(value), ...(time && { time }) };
     await output.printDocument(await kv.series(name).append([sample], parseRetention(args)));
   },
@@ -108,6 +109,7 @@ const importFile: ClientCommand = {
       text: 'leaves out rows with this value, such as unavailable',
       isRepeatable: true,
     },
+    'no-missing': { text: 'confirms that numbers such as -999 are values' },
     'skip-empty': { text: 'leaves out rows whose value is empty, NaN, NULL or N/A' },
     'keep-last': { text: 'if rows have the same millisecond, keeps the last one' },
     ...TIME_OPTIONS,
@@ -118,6 +120,8 @@ const importFile: ClientCommand = {
     const retention = parseRetention(args);
     const options = sampleOptionsOf(args);
     const fileName = file === '-' ? 'standard input' : file;
+    // A data logger may write its settings as JSON above a table.
+    if (formatByName(file) !== 'CSV') await checkFileName(file, 'CSV');
     if (args.has('dry-run')) {
       return withSource(file, (source) =>
         showDryRun(readAppends(source, fileName, options), output),
@@ -131,7 +135,7 @@ const importFile: ClientCommand = {
         options,
       )) {
         // The client warns about numeric times that look like seconds. The file reader has already
-        // given that warning, so pass `Date` objects.
+        // settled their unit, so pass `Date` objects.
         const samples = parsedSamples.map(({ time, value }) => ({ time: new Date(time), value }));
         const { revision } = await withinRateLimit(() =>
           kv.series(series).append(samples, retention),
@@ -170,7 +174,7 @@ const get: ClientCommand = {
   async run({ kv, output }, args) {
     const [since, step] = [args.text('since'), args.text('step')];
     const fromBySince = since && Math.max(0, Date.now() - millisecondsOf(durationOf(since)));
-    const [from, to] = parseTimes(args, ['from', 'to'], notice);
+    const [from, to] = parseTimes(args, ['from', 'to']);
     const options = {
       from: fromBySince ?? from,
       to,
@@ -211,9 +215,7 @@ const remove: ClientCommand = {
   options: { ...RANGE_OPTIONS, ...TIME_OPTIONS },
   async run({ kv, output }, args) {
     const series = kv.series(args.words[0] ?? '');
-    // A time with a doubtful unit is an error here, not a warning, because it could delete the
-    // wrong samples.
-    const [from, to] = parseTimes(args, ['from', 'to'], refuse);
+    const [from, to] = parseTimes(args, ['from', 'to']);
     if (from === undefined && to === undefined)
       await output.printDocument({ existed: await series.delete() });
     else
@@ -241,15 +243,8 @@ async function showDryRun(appends: AsyncIterable<Append>, output: Output): Promi
   notice(`dry run: nothing was written; samples to import: ${count}, in ${names.size} series`);
 }
 
-/**
- * Parses the values of the named options as times, with undefined for an absent option. `onDoubtfulUnit`
- * is called if a numeric time does not look like milliseconds.
- */
-function parseTimes(
-  args: Arguments,
-  options: readonly string[],
-  onDoubtfulUnit: (message: string) => void,
-): readonly (Date | undefined)[] {
+/** Parses the values of the named options as times, with undefined for an absent option. */
+function parseTimes(args: Arguments, options: readonly string[]): readonly (Date | undefined)[] {
   const reader = new TimeReader(timeOptionsOf(args));
   const times = options.map((option) => {
     const text = args.text(option);
@@ -257,7 +252,7 @@ function parseTimes(
   });
   // A time option that had no effect is an error here.
   if (reader.unusedOptionWarning !== undefined) refuse(reader.unusedOptionWarning);
-  if (reader.doubtfulUnitWarning !== undefined) onDoubtfulUnit(reader.doubtfulUnitWarning);
+  if (reader.unitDoubt !== undefined) refuse(reader.unitDoubt);
   if (reader.hasTruncated) notice('times are truncated to whole milliseconds');
   return times;
 }
@@ -285,6 +280,7 @@ function sampleOptionsOf(args: Arguments): SampleOptions {
     valueUnit: args.text('unit'),
     missing: args.all('missing'),
     skipsEmpty: args.has('skip-empty'),
+    hasNoMissing: args.has('no-missing'),
     keepsLast: args.has('keep-last'),
   };
 }

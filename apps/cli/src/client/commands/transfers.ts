@@ -21,6 +21,7 @@ import { withEtcdSource } from '../from-etcd/command.ts';
 import { validateRecords, type ImportTarget } from '../import/checks.ts';
 import type { RecordOptions } from '../import/csv-records.ts';
 import { DryRun } from '../import/dry-run.ts';
+import { checkFileName, formatByName } from '../import/file-name.ts';
 import { type Format, FORMATS, ImportFile } from '../import/formats.ts';
 import type { Imported, Records } from '../import/imported.ts';
 import { keyedRecords } from '../import/keyed-records.ts';
@@ -136,6 +137,7 @@ const CSV_RECORD_OPTIONS: Options = {
     text: 'names the unnamed first column of CSV from pandas or R',
     excludes: ['header'],
   },
+  'all-rows': { text: 'confirms that CSV rows that look like totals or a header are records' },
   missing: {
     value: 'TEXT',
     text: 'a CSV cell value that counts as empty, such as NULL',
@@ -169,6 +171,11 @@ const importKeys: ClientCommand = {
       value: 'NAME',
       text: `${FORMAT_NAMES.join(', ')}; detected from the content by default`,
     },
+    'env-hash': {
+      value: 'MEANING',
+      text: 'what a # within an unquoted word of a .env file is: text or comment',
+      excludes: ['key-column', 'flatten'],
+    },
     flatten: {
       text: 'makes a key of each value in nested JSON or YAML, such as en/menu/title',
       excludes: ['key-column'],
@@ -192,6 +199,8 @@ const importKeys: ClientCommand = {
     // The options for an import by `--key-column`, or undefined if the file is a dump of keys.
     const keyColumnOptions = recordOptionsOf(args);
     const file = await fileOptionsOf(path, args);
+    if (file.format === undefined)
+      await checkFileName(path, keyColumnOptions === undefined ? '.env' : 'CSV');
     const clock = new StoreClock(args.has('dry-run') ? undefined : kv);
     const target = {
       clock,
@@ -237,6 +246,7 @@ interface FileOptions {
   readonly format: Format | 'yaml' | undefined;
   readonly separator: string | undefined;
   readonly document: number | undefined;
+  readonly envHash?: 'text' | 'comment' | undefined;
 }
 
 async function fileOptionsOf(path: string, args: Arguments): Promise<FileOptions> {
@@ -247,7 +257,10 @@ async function fileOptionsOf(path: string, args: Arguments): Promise<FileOptions
     throw new UsageError('--document is for YAML: name the file .yaml, or add --format yaml');
   if (!args.has('flatten')) {
     if (args.has('key-separator')) throw new UsageError('--key-separator needs --flatten');
-    return { path, format, separator: undefined, document };
+    const envHash = choiceOf(args, 'env-hash', ['text', 'comment']);
+    if (envHash !== undefined && format === 'yaml')
+      throw new UsageError('--env-hash is for .env files, not for YAML');
+    return { path, format, separator: undefined, document, envHash };
   }
   if (format !== undefined && format !== 'yaml' && format !== 'object')
     throw new UsageError(`--flatten is for JSON objects and YAML, not for --format ${format}`);
@@ -255,13 +268,13 @@ async function fileOptionsOf(path: string, args: Arguments): Promise<FileOptions
 }
 
 async function addFromDump(
-  { path, format, separator, document }: FileOptions,
+  { path, format, separator, document, envHash }: FileOptions,
   target: ImportTarget,
   writer: RecordReceiver,
 ): Promise<void> {
   if (format === 'yaml') {
     const { source, isMapping } = await readYamlFile(path, document);
-    const options = { format: isMapping ? 'object' : undefined, separator } as const;
+    const options = { format: isMapping ? 'object' : 'export', separator } as const;
     // Both passes find the same warnings.
     const warnings = new Set<string>();
     const warn = (message: string) => void warnings.add(message);
@@ -273,18 +286,13 @@ async function addFromDump(
     for (const message of warnings) notice(message);
     return;
   }
-  const isNamedEnv = /[.]env([.][\w-]+)*$/.test(path);
+  const options = { format, separator, envHash, isNamedEnv: formatByName(path) === '.env' };
   // Unlike a pipe, a file can be read twice. Validate all of it before the first write.
   if (await isRegularFile(path)) {
-    const firstPass = new ImportFile(bytesOf(path), {
-      format,
-      separator,
-      isNamedEnv,
-      warn: () => undefined,
-    });
+    const firstPass = new ImportFile(bytesOf(path), { ...options, warn: () => undefined });
     for await (const _ of validateRecords(firstPass.records(), target));
   }
-  const file = new ImportFile(bytesOf(path), { format, separator, isNamedEnv, warn: notice });
+  const file = new ImportFile(bytesOf(path), { ...options, warn: notice });
   try {
     for await (const record of validateRecords(file.records(), target)) await writer.add(record);
   } catch (error) {
@@ -340,6 +348,7 @@ function recordOptionsOf(args: Arguments): RecordOptions | undefined {
     numberColumns: args.all('number-columns').flatMap((names) => names.split(',')),
     header: headerOf(args),
     firstColumn: args.text('first-column'),
+    keepsAllRows: args.has('all-rows'),
     missing: args.all('missing'),
     units: args.all('unit'),
   };

@@ -4,8 +4,8 @@
  *
  * The file is therefore read twice. The first pass calls `examineRow` to detect the type, and the
  * second calls `toJsonMember`. The detection is cautious: a cell such as `007` can be read as a
- * number (`isNumber`), but is detected as text (`typeOf`). The type is still a guess, so the
- * warnings name a doubtful cell and the option that settles the doubt.
+ * number (`isNumber`), but is detected as text (`typeOf`). Where a cell has two plausible
+ * readings, the doubts below name the option for each, and the file is refused.
  */
 import { Unreadable } from '../import/imported.ts';
 import { quoted } from '../json-scanner.ts';
@@ -25,6 +25,8 @@ import { formatOption, type CsvOptions, type DecimalMark } from './options.ts';
 
 export interface CellOptions extends CsvOptions {
   readonly separator: string;
+  /** In the key column, no cell stands for a missing value. */
+  readonly isKey?: boolean;
   /** Cells that count as empty. In a column of numbers, so does any equal number. */
   readonly missing?: readonly string[] | undefined;
   /** Units, such as `kg`, that are stripped from cells so that they can be read as numbers. */
@@ -51,6 +53,10 @@ const GROUPED_FRACTION = /^[^.]*[.]\d+$|^[^,]*,\d+$/;
 /** Distinguishes `5 kg` and `$5` from codes such as `12a`. */
 const UNIT_SIGN = /[\p{Sc}%°\s]/u;
 const NULL_MARKER = /^(?:NULL|null|NA|#N\/A|\\N)$/;
+/** Among numbers or booleans, these can only mean that the value is missing. */
+const NO_NUMBER = /^(?:nan|null|#?n\/?a|\\n)$/i;
+/** A list of ids has no sign, no leading zero, and no thousands separator. */
+const NOT_A_LIST = /^[−-]|^0,|,0\d|[.]/;
 const ESCAPE = /\\[nrt\\']/;
 /** The longest text that may be a marker for a missing value, such as `unavailable`. */
 const MISSING_MARKER_CHARS_MAX = 30;
@@ -73,6 +79,13 @@ export class Column {
    * Such a cell suggests that the program that wrote the file does not quote text.
    */
   #hasUnquotedText = false;
+  /** Whether some cell is not in quotes. If all cells of a file are, quotes say nothing about types. */
+  hasUnquotedCell = false;
+  /** Whether some cell has digits but is no quantity, such as `007` or `12a`. */
+  #hasCodes = false;
+  /** The number of quantities, such as `5` or `5 kg`, minus the number of other cells. */
+  #quantityLead = 0;
+  #mayBeLists = true;
   #firstNonNumber: CellExample | undefined;
   #firstWithEscape: CellExample | undefined;
   #firstNullMarker: CellExample | undefined;
@@ -95,7 +108,7 @@ export class Column {
   /**
    * Examines this column's cell of a row, during the first pass over the file. `isQuoted` says
    * whether the cell was in quotes. Detects the column's unit, decimal mark and type, and keeps the
-   * first example of each kind of suspicious cell (`#first…`) for the warnings below.
+   * first example of each kind of suspicious cell (`#first…`) for the doubts below.
    */
   examineRow(row: Row, isQuoted: boolean): void {
     const { line } = row;
@@ -108,15 +121,17 @@ export class Column {
     this.#examineQuoting(cell, line, isQuoted, hadUnit);
     if (this.#isTypeGiven) return;
     this.#noteIfSuspicious(cell, line, isQuoted, hadUnit);
-    this.#detectType(cell, line, hadUnit);
+    const isNoNumber = !isQuoted && this.#options.isKey !== true && NO_NUMBER.test(cell);
+    if (!isNoNumber) this.#detectType(cell, line, hadUnit);
   }
 
-  /** Collects the evidence for `quoteWarning` and `describeQuotedCell`. */
+  /** Collects the evidence for `quoteDoubt` and `describeQuotedCell`. */
   #examineQuoting(cell: string, line: number, isQuoted: boolean, hadUnit: boolean): void {
     if (isQuoted) {
       if (!hadUnit && this.#needsNoQuotes(cell)) this.#firstNeedlesslyQuoted ??= { cell, line };
       return;
     }
+    this.hasUnquotedCell = true;
     this.#hasUnquotedText ||= !NO_VALUE.test(cell) && !isNumber(cell);
     if (ESCAPE.test(cell)) this.#firstWithEscape ??= { cell, line };
   }
@@ -124,6 +139,7 @@ export class Column {
   /** Notes cells that may not mean what they seem to: `1,2`, `-999`, `1.23457E+15` and `NULL`. */
   #noteIfSuspicious(cell: string, line: number, isQuoted: boolean, hadUnit: boolean): void {
     if (!hadUnit && cell.includes(',')) this.#firstWithComma ??= { cell, line };
+    this.#mayBeLists &&= !NOT_A_LIST.test(cell);
     if (isUndeclaredSentinel(cell, this.#options.missing)) this.#firstSentinel ??= { cell, line };
     if (looksLikeRoundedId(cell)) this.#firstRoundedId ??= { cell, line };
     if (!isQuoted && NULL_MARKER.test(cell)) this.#firstNullMarker ??= { cell, line };
@@ -134,7 +150,11 @@ export class Column {
     const cellType = hadUnit ? 'number' : typeOf(cell);
     if (this.#type === undefined) this.#type = cellType;
     else if (this.#type !== cellType) this.#type = 'text';
-    this.#hasNumbers ||= isNumber(cell) || (UNIT_SIGN.test(cell) && unitOf(cell) !== undefined);
+    const isQuantity =
+      cellType === 'number' || (UNIT_SIGN.test(cell) && unitOf(cell) !== undefined);
+    this.#hasNumbers ||= isQuantity || isNumber(cell);
+    this.#quantityLead += isQuantity ? 1 : -1;
+    this.#hasCodes ||= !isQuantity && /\d/.test(cell);
     if (cellType !== 'number') this.#firstNonNumber ??= { cell, line };
   }
 
@@ -143,49 +163,52 @@ export class Column {
     return columnNameOrPosition(this.#header, this.index);
   }
 
-  /** A warning that explains why the column's numbers are stored as text, or undefined. */
+  /** Whether the cells are mostly quantities, and the others are words such as `unavailable`. */
+  get #mayBeNumbers(): boolean {
+    return !this.#hasCodes && this.#quantityLead >= 0 && this.#options.isKey !== true;
+  }
+
+  /** Explains why a column of codes or words is text, although some of its cells are numbers. */
   get textWarning(): string | undefined {
-    if (!this.#hasNumbers || this.#firstNonNumber === undefined) return undefined;
+    if (!this.#hasNumbers || this.#firstNonNumber === undefined || this.#mayBeNumbers)
+      return undefined;
     const remedy = this.#remedyFor(this.#firstNonNumber.cell);
-    return `the column ${quoted(this.name)} is stored as text, because of ${describeCell(this.#firstNonNumber)}: ${remedy}, or confirm text with ${formatOption('text-columns', this.nameOrPosition)}`;
+    return `the column ${quoted(this.name)} is stored as text, because of ${describeCell(this.#firstNonNumber)}: ${remedy}, or confirm text with ${this.#asText}`;
+  }
+
+  /** The doubts about the values of a column that is not the key. */
+  *valueDoubts(): Generator<string> {
+    const asNumbers = formatOption('number-columns', this.nameOrPosition);
+    if (this.#hasNumbers && this.#firstNonNumber !== undefined && this.#mayBeNumbers) {
+      yield `the column ${quoted(this.name)} has numbers, but also ${describeCell(this.#firstNonNumber)}: ${this.#remedyFor(this.#firstNonNumber.cell)}, or store text with ${this.#asText}`;
+    }
+    if (this.#firstNullMarker !== undefined && (this.#type ?? 'text') === 'text') {
+      yield `${describeCell(this.#firstNullMarker)} may stand for no value: ${this.#remedyFor(this.#firstNullMarker.cell)}, or store text with ${this.#asText}`;
+    }
+    if (this.#firstSentinel !== undefined && this.#type === 'number')
+      yield describeSentinel(this.#firstSentinel, asNumbers);
+    if (this.#firstRoundedId !== undefined) {
+      yield `${describeCell(this.#firstRoundedId)} looks rounded by a spreadsheet: save the column with all its digits, or keep it with ${this.#type === 'number' ? asNumbers : this.#asText}`;
+    }
+  }
+
+  get #asText(): string {
+    return formatOption('text-columns', this.nameOrPosition);
   }
 
   /**
-   * A warning that a marker such as `NULL` is stored as text. A column with numbers gets
-   * `textWarning` instead.
-   */
-  get nullWarning(): string | undefined {
-    if (this.#firstNullMarker === undefined || this.#hasNumbers) return undefined;
-    return `${describeCell(this.#firstNullMarker)} is stored as text: ${this.#remedyFor(this.#firstNullMarker.cell)}, or confirm text with ${formatOption('text-columns', this.nameOrPosition)}`;
-  }
-
-  get sentinelWarning(): string | undefined {
-    if (this.#firstSentinel === undefined || this.#type !== 'number') return undefined;
-    return `${describeSentinel(this.#firstSentinel)}, and ${formatOption('number-columns', this.nameOrPosition)} confirms the number`;
-  }
-
-  get roundingWarning(): string | undefined {
-    if (this.#firstRoundedId === undefined) return undefined;
-    return `${describeCell(this.#firstRoundedId)} looks rounded by a spreadsheet: save the column with all its digits, or confirm it with ${formatOption('number-columns', this.nameOrPosition)}`;
-  }
-
-  get decimalWarning(): string | undefined {
-    return this.#type === 'number' ? this.decimalDetector.warning : undefined;
-  }
-
-  /**
-   * Warns about quotes and backslashes in tab-separated text. Many programs write that format
+   * The doubt about quotes and backslashes in tab-separated text. Many programs write that format
    * without quoting, so `\n` may be a line break, and the quotes in `"Heroes"` may be part of the
-   * value. There is no warning if `--quote` was given, or if all text in the column is quoted.
+   * value. There is none if `--quote` was given, or if all text in the column is quoted.
    */
-  get quoteWarning(): string | undefined {
+  get quoteDoubt(): string | undefined {
     const { separator, quote } = this.#options;
     if (separator !== '\t' || quote !== undefined || !this.#hasUnquotedText) return undefined;
     if (this.#firstWithEscape !== undefined) {
-      return `${describeCell(this.#firstWithEscape)} is stored with its backslashes: --quote escapes decodes them, and --quote double confirms it`;
+      return `${describeCell(this.#firstWithEscape)} has backslashes: --quote escapes decodes them, and --quote double keeps them`;
     }
     if (this.#firstNeedlesslyQuoted === undefined) return undefined;
-    return `${describeCell(this.#firstNeedlesslyQuoted)} is stored without its quotes: --quote none keeps them, and --quote double confirms it`;
+    return `${describeCell(this.#firstNeedlesslyQuoted)} is in quotes: --quote none keeps them, and --quote double removes them`;
   }
 
   /**
@@ -199,21 +222,14 @@ export class Column {
 
   /**
    * Checks a column of numbers with decimal commas, because a cell such as `1,2` may really be a
-   * list. Throws `Unreadable` if another column (`columnWithDecimalPoints`) uses decimal points.
-   * Otherwise returns a warning if the file's separator is also a comma.
+   * list. That is plausible if another column (`columnWithDecimalPoints`) uses decimal points, or if
+   * commas also separate the cells.
    */
-  checkCommas(columnWithDecimalPoints: Column | undefined): string | undefined {
+  commaDoubt(columnWithDecimalPoints: Column | undefined): string | undefined {
     if (this.#firstWithComma === undefined || !this.hasDecimalMark('comma')) return undefined;
-    if (columnWithDecimalPoints === undefined && this.#options.separator !== ',') return undefined;
-    const { cell, line } = this.#firstWithComma;
-    const remedy = `add ${formatOption('text-columns', this.nameOrPosition)} or ${formatOption('number-columns', this.nameOrPosition)}`;
-    if (columnWithDecimalPoints !== undefined) {
-      throw new Unreadable(
-        `line ${line}`,
-        `${quoted(cell)} may be a list, because ${quoted(columnWithDecimalPoints.name)} has decimal points: ${remedy}`,
-      );
-    }
-    return `${describeCell(this.#firstWithComma)} is read as a number with a decimal comma, but may be a list: ${remedy}`;
+    const isPlausible = this.#options.separator === ',' && this.#mayBeLists;
+    if (columnWithDecimalPoints === undefined && !isPlausible) return undefined;
+    return `${describeCell(this.#firstWithComma)} may be a list or a number: add ${this.#asText} or ${formatOption('number-columns', this.nameOrPosition)}`;
   }
 
   hasDecimalMark(mark: DecimalMark): boolean {
@@ -224,12 +240,17 @@ export class Column {
   toJsonMember(row: Row): string | undefined {
     const cell = this.#cellOf(row);
     if (cell === '' || this.#isMissingNumber(cell)) return undefined;
+    if (this.#isDetectedAsNonText && NO_NUMBER.test(cell)) return undefined;
     if (this.name !== '')
       return `${JSON.stringify(this.name)}:${this.#toJsonValue(cell, row.line)}`;
     throw new Unreadable(
       `line ${row.line}`,
       `column ${this.index + 1} has no name: choose the others with --columns, or name all with --skip-lines ${this.#header.line} --header A,B`,
     );
+  }
+
+  get #isDetectedAsNonText(): boolean {
+    return !this.#isTypeGiven && (this.#type === 'number' || this.#type === 'boolean');
   }
 
   #cellOf({ cells }: Row): string {
@@ -247,7 +268,10 @@ export class Column {
   }
 
   #needsNoQuotes(cell: string): boolean {
-    return !cell.includes(this.#options.separator) && !/["\r\n]|^\s|\s$/.test(cell);
+    const { separator } = this.#options;
+    // Excel also quotes commas in tab-separated text.
+    if (separator === '\t' && cell.includes(',')) return false;
+    return !cell.includes(separator) && !/["\r\n]|^\s|\s$/.test(cell);
   }
 
   #toJsonValue(cell: string, line: number): string {
@@ -291,8 +315,8 @@ export function remedyForText(cell: string, unitInUse: string | undefined): stri
   return mayMeanMissing ? `leave out such values with ${formatOption('missing', cell)}` : undefined;
 }
 
-export function describeSentinel(example: CellExample): string {
-  return `${describeCell(example)} is stored as a number, but may stand for no value: ${formatOption('missing', example.cell)} leaves it out`;
+export function describeSentinel(example: CellExample, asNumber: string): string {
+  return `${describeCell(example)} may stand for no value: ${formatOption('missing', example.cell)} leaves it out, and ${asNumber} stores the number`;
 }
 
 function describeCell({ cell, line }: CellExample): string {

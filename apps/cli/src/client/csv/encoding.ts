@@ -1,5 +1,5 @@
 /** Detects the encoding of CSV: UTF-8, UTF-16, or Windows-1252, in which Excel saves Western languages. */
-import { Unreadable } from '../import/imported.ts';
+import { refuseDoubts, Unreadable } from '../import/imported.ts';
 import { decodeChunks, InvalidTextError } from '../import/input.ts';
 import type { Source } from '../import/source.ts';
 import { quoted } from '../json-scanner.ts';
@@ -8,7 +8,9 @@ import type { CsvOptions } from './options.ts';
 const WESTERN = 'windows-1252';
 /** Matches the garbage that results when UTF-8 or a non-Western encoding is decoded as Windows-1252. */
 const NOT_WESTERN = /\P{ASCII}{4}|[\x80-\x9f]|[ÂÃ][\xa0-\xbf]|â€|ï»¿/u;
-const NON_ASCII_WORD = /\w{0,20}\P{ASCII}[\p{L}\d]{0,20}/u;
+/** Central European and Turkish text decodes as Windows-1252 too, but with wrong letters. */
+const SIMILAR = ['windows-1250', 'windows-1254'];
+const CONTEXT_BYTES = 8;
 /** Non-CSV file types, recognized by their first bytes in hexadecimal. */
 const OTHER_FILES = [
   [/^(504b0304|d0cf11e0)/, 'this is a workbook or an archive: save the sheet as CSV'],
@@ -16,10 +18,7 @@ const OTHER_FILES = [
 ] as const;
 
 /** Reads the whole file. Throws `Unreadable` unless all of it is valid in the detected encoding. */
-export async function detectEncoding(
-  source: Source,
-  { encoding, warn }: CsvOptions,
-): Promise<string> {
+export async function detectEncoding(source: Source, { encoding }: CsvOptions): Promise<string> {
   const start = await firstBytesInHex(source);
   const other = OTHER_FILES.find(([pattern]) => pattern.test(start));
   if (other !== undefined) throw new Unreadable('line 1', other[1]);
@@ -37,16 +36,12 @@ export async function detectEncoding(
   // The file is invalid in the expected encoding. Try Windows-1252, but only if UTF-8 was a guess
   // and not the user's choice.
   const wasUtf8Guessed = encoding === undefined && expected === 'utf-8';
-  const word = wasUtf8Guessed ? await firstNonAsciiWesternWord(source) : undefined;
-  if (!word) {
+  if (!wasUtf8Guessed || !(await isWestern(source))) {
     throw new Unreadable(
       `line ${line}`,
       `${cause}: save the file as UTF-8, or name its encoding with --encoding`,
     );
   }
-  warn(
-    `line ${line} is not UTF-8, so the file is read as ${WESTERN}: if ${quoted(word)} is wrong, import it again with --encoding`,
-  );
   return WESTERN;
 }
 
@@ -69,16 +64,30 @@ function guessUnicodeEncoding(start: string): string {
 }
 
 /**
- * Decodes the file as Windows-1252, and returns its first non-ASCII word for the user to check.
- * Returns undefined if the file is probably in another encoding.
+ * Returns false if the file is probably not in Windows-1252. Throws `Unreadable` if it has another
+ * meaning in a similar encoding.
  */
-async function firstNonAsciiWesternWord(source: Source): Promise<string | undefined> {
+async function isWestern(source: Source): Promise<boolean> {
   const decoder = new TextDecoder(WESTERN);
-  let word: string | undefined;
+  let doubt: string | undefined;
   for await (const chunk of source()) {
     const text = decoder.decode(chunk, { stream: true });
-    if (NOT_WESTERN.test(text) || text.includes('\0')) return undefined;
-    word ??= NON_ASCII_WORD.exec(text)?.[0];
+    if (NOT_WESTERN.test(text) || text.includes('\0')) return false;
+    doubt ??= encodingDoubt(chunk, text);
   }
-  return word;
+  refuseDoubts([doubt]);
+  return true;
+}
+
+/** All these encodings have one byte for each character, so the offsets in their texts agree. */
+function encodingDoubt(bytes: Uint8Array, western: string): string | undefined {
+  for (const name of SIMILAR) {
+    const other = new TextDecoder(name).decode(bytes);
+    if (other === western) continue;
+    const at = bytes.findIndex((_, i) => other[i] !== western[i]);
+    const around = (text: string): string =>
+      quoted(text.slice(Math.max(at - CONTEXT_BYTES, 0), at + CONTEXT_BYTES));
+    return `it is not UTF-8, and has ${around(western)} with --encoding ${WESTERN}, but ${around(other)} with --encoding ${name}: name its encoding`;
+  }
+  return undefined;
 }

@@ -8,7 +8,7 @@
  * that gap instead.
  */
 import { UsageError } from '@kvstore/config';
-import { Unreadable } from '../import/imported.ts';
+import { refuseDoubts, Unreadable } from '../import/imported.ts';
 import { quoted } from '../json-scanner.ts';
 import {
   indexOfColumn,
@@ -46,7 +46,9 @@ const NO_HEADER_HINT = 'if the file has no header, name its columns with --heade
 const SPACE_SEPARATOR_HINT = "if spaces separate the cells, add --separator ' '";
 const JSON_START = /^(?:\[$|\[?\s*[{])/;
 const WORDS_MAX = 1_000;
-const DATE_OR_ADDRESS = /^\d{4}-\d\d-\d\d|^[\w.+-]+@[\w-]+\.\w|^https?:\/\//;
+/** Years and dates are common names of columns. */
+const YEAR = /^(?:19|20)\d\d$/;
+const ADDRESS = /^[\w.+-]+@[\w-]+\.\w|^https?:\/\//;
 
 /**
  * Each preview holds the first rows of the file, split at a different separator. In each, the first
@@ -66,7 +68,7 @@ export function findHeader(previews: readonly Preview[], options: HeaderOptions)
   if (best === undefined) throw noHeaderError(previews, keyColumn);
   const { preview, headerInFile } = best;
   const header = withFirstColumn(headerInFile, preview, firstColumn);
-  warnIfHeaderMayBeData(headerInFile, preview, options);
+  checkHeaderIsNoData(headerInFile, preview, options);
   return {
     separator: preview.separator,
     header,
@@ -90,7 +92,7 @@ function hasKeyColumn(row: Row, preview: Preview, options: HeaderOptions): boole
 function layoutFromOptions(
   previews: readonly Preview[],
   cells: readonly string[],
-  { skipLines = 0, warn }: HeaderOptions,
+  { skipLines = 0 }: HeaderOptions,
 ): HeaderLayout {
   const firstRowWidth = ({ rows }: Preview): number => rows[0]?.cells.length ?? 0;
   const fitting = previews.filter(
@@ -99,9 +101,9 @@ function layoutFromOptions(
   const widest = previews.toSorted((a, b) => firstRowWidth(a) - firstRowWidth(b)).at(-1);
   const separator = (fitting[0] ?? widest)?.separator ?? ',';
   if (cells.length > 1 && fitting[1] !== undefined) {
-    warn(
-      `the cells are split at ${quoted(separator)}: --separator '${fitting[1].separator}' fits too`,
-    );
+    refuseDoubts([
+      `${formatOption('separator', separator === '\t' ? 'tab' : separator)} and ${formatOption('separator', fitting[1].separator)} both fit --header: add one of them`,
+    ]);
   }
   const header = { line: GIVEN_HEADER_LINE, cells };
   return { separator, header, headerInFile: header, firstLine: skipLines + 1 };
@@ -143,38 +145,39 @@ function withFirstColumn(headerInFile: Row, preview: Preview, name: string | und
 
 /**
  * The header is found by the key column's name, but a data row may contain the same text: `id` is
- * also the country code of Indonesia. This function warns at any of these signs that the chosen row
+ * also the country code of Indonesia. This function refuses the file at any of these signs that the chosen row
  * is data:
  *   - an earlier row is at least as wide
  *   - a cell of the chosen row looks like a value
  *   - a cell of the chosen row recurs in the next row
  */
-function warnIfHeaderMayBeData(header: Row, preview: Preview, options: HeaderOptions): void {
+function checkHeaderIsNoData(header: Row, preview: Preview, options: HeaderOptions): void {
   const { line, cells } = header;
-  const { keyColumn, skipLines, warn } = options;
+  const { keyColumn, skipLines } = options;
   // The user has confirmed this header with `--skip-lines`.
   if (skipLines === line - 1) return;
-  const headerNotice = `line ${line} is read as the header, because it has ${quoted(keyColumn)}`;
+  const headerNotice = `line ${line} may be the header, because it has ${quoted(keyColumn)}`;
   const confirmation = `--skip-lines ${line - 1} confirms this header`;
   const earlierRow = preview.rows.find(
     (row) => row.line < line && usedCellCount(row) >= usedCellCount(header),
   );
   if (earlierRow !== undefined) {
-    warn(
-      `${headerNotice}, and the rows above it are left out: if line ${earlierRow.line} is the header, choose --key-column among ${formatCells(earlierRow)}; ${NO_HEADER_HINT}; ${confirmation}`,
-    );
-    return;
+    refuseDoubts([
+      `${headerNotice}, but there are full rows above it: if line ${earlierRow.line} is the header, choose --key-column among ${formatCells(earlierRow)}; ${NO_HEADER_HINT}; ${confirmation}`,
+    ]);
   }
   warnOfTitle(preview, header, options);
   const next = preview.rows.find((row) => row.line > line && !isHeaderOrBorder(row, header));
   const valueLikeCell = cells.find(
     (cell, i) =>
-      isNumber(cell) || DATE_OR_ADDRESS.test(cell) || (cell !== '' && cell === next?.cells[i]),
+      (isNumber(cell) && !YEAR.test(cell)) ||
+      ADDRESS.test(cell) ||
+      (cell !== '' && cell === next?.cells[i]),
   );
   if (valueLikeCell !== undefined)
-    warn(
+    refuseDoubts([
       `${headerNotice}, but ${quoted(valueLikeCell)} looks like a value: ${NO_HEADER_HINT}; ${confirmation}`,
-    );
+    ]);
 }
 
 /**

@@ -120,9 +120,8 @@ export function describeNumberFormat(decimal: DecimalMark): string {
 
 /**
  * Detects the decimal mark of one column. A cell such as `1.5` or `1,5` settles the mark, whereas
- * `1.234` and `1,234` are ambiguous. If there are only ambiguous cells:
- *   - The user must choose if one of them has a comma, or if the file seems to use decimal commas.
- *   - Otherwise the point is assumed, with a warning unless other columns use points.
+ * `1.234` and `1,234` are ambiguous. If there are only ambiguous cells, the user must choose, unless
+ * other columns use points and nothing suggests a decimal comma.
  */
 export class DecimalMarkDetector {
   /**
@@ -167,22 +166,11 @@ export class DecimalMarkDetector {
     this.#otherColumnsUsePoints = others.hasPoints;
   }
 
-  /**
-   * A warning for a column whose fractions all look like `1.234`, where the point could also
-   * separate thousands. `resolveMark` then assumes a decimal point without proof. Undefined for any
-   * other column.
-   */
-  get warning(): string | undefined {
-    if (this.#decimalMark !== undefined || this.#firstAmbiguous === undefined) return undefined;
-    if (this.#isCommaPlausible || this.#otherColumnsUsePoints) return undefined;
-    const { cell, line } = this.#firstAmbiguous;
-    return `${quoted(cell)} in line ${line} is read with a decimal point: --decimal comma reads it as ${toJsonNumber(cell, 'comma')}, and --decimal point confirms ${toJsonNumber(cell, 'point')}`;
-  }
-
   /** Returns the column's decimal mark. Throws `Unreadable` if the mark is ambiguous. */
   resolveMark(): DecimalMark {
     if (this.#decimalMark !== undefined) return this.#decimalMark;
-    if (this.#firstAmbiguous === undefined || !this.#isCommaPlausible) return 'point';
+    if (this.#firstAmbiguous === undefined) return 'point';
+    if (this.#otherColumnsUsePoints && !this.#isCommaPlausible) return 'point';
     const { cell, line } = this.#firstAmbiguous;
     throw new Unreadable(
       `line ${line}`,

@@ -29,6 +29,7 @@ export interface CsvOptions {
   readonly csvOption?: string | undefined;
   /** The maximum number of cells per row that fit into memory. */
   readonly cellsMax: number;
+  /** Reports what was left out or rounded. A file with two readings is refused instead. */
   readonly warn: (message: string) => void;
 }
 

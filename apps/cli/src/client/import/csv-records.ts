@@ -1,6 +1,6 @@
 /**
- * Converts CSV rows to JSON records. A first pass detects the column types, and warns about
- * ambiguous cells.
+ * Converts CSV rows to JSON records. A first pass detects the column types, and refuses a
+ * file with two readings.
  */
 import { UsageError } from '@kvstore/config';
 import { type CellOptions, Column, type ColumnType } from '../csv/column.ts';
@@ -18,25 +18,25 @@ import {
 import { findHeader, type HeaderOptions, type HeaderLayout } from '../csv/header.ts';
 import { formatOption } from '../csv/options.ts';
 import { SwallowedRows } from '../csv/swallowed-rows.ts';
-import { SuspectRows } from '../csv/suspect-rows.ts';
+import { type SuspectOptions, SuspectRows } from '../csv/suspect-rows.ts';
 import { quoted } from '../json-scanner.ts';
-import { type Records, Unreadable } from './imported.ts';
+import { type Records, refuseDoubts, Unreadable } from './imported.ts';
 import type { DuplicateFinder } from './repeats.ts';
 import type { Source } from './source.ts';
 
-export interface RecordOptions extends HeaderOptions, Pick<CellOptions, 'missing' | 'units'> {
+export interface RecordOptions
+  extends HeaderOptions, SuspectOptions, Pick<CellOptions, 'missing' | 'units'> {
   readonly columns?: readonly string[] | undefined;
   readonly textColumns?: readonly string[] | undefined;
   readonly numberColumns?: readonly string[] | undefined;
 }
 
-const TOTAL = /^(?:(?:grand |sub)?totals?|sum|summe|gesamt):?$/i;
 /**
  * One `Column` takes about as much memory as this many cells. So the limit on columns is the limit
  * on cells per row, divided by this number.
  */
 const CELLS_PER_COLUMN = 8;
-const COLUMNS_PER_WARNING_MAX = 50;
+const COLUMNS_PER_DOUBT_MAX = 50;
 
 /**
  * Makes the first pass, and returns a function that reads the records. Each key is noted in
@@ -58,8 +58,9 @@ export async function scanCsv(
   const suspects = new SuspectRows(header, keyIndex);
   // Detects rows that stray quotes have merged into one cell.
   const swallowed = new SwallowedRows(header, separator, options);
-  let lastRow: Row | undefined;
-  let firstColumnHasData = false;
+  const dropsFirstColumn = header.cells[0] === '' && options.columns === undefined;
+  let dropsRowNumbers = false;
+  let droppedDataDoubt: string | undefined;
   for await (const rows of file.rowsWithQuotes(separator, firstLine)) {
     for (const row of rows.filter((each) => !isHeaderOrBorder(each, headerInFile))) {
       checkWidth(row, header, options);
@@ -68,27 +69,28 @@ export async function scanCsv(
       repeats.record(row.cells[keyIndex] ?? '');
       // `quotedFlags` has a 1 for each cell that was quoted.
       for (const column of columns) column.examineRow(row, row.quotedFlags?.[column.index] === 1);
-      firstColumnHasData ||= row.cells[0] !== '';
-      lastRow = row;
+      const [first = ''] = row.cells;
+      if (!dropsFirstColumn || first === '') continue;
+      if (/^\d+$/.test(first)) dropsRowNumbers = true;
+      else
+        droppedDataDoubt ??= `the first column has no name, but has ${quoted(first)} in line ${row.line}: --first-column row stores it as "row", and --columns A,B chooses the others`;
     }
   }
-  const warnings = [
-    swallowed.warning,
-    ...suspects.warnings,
-    ...warningsOf(columns, keyIndex, options),
-  ];
-  if (firstColumnHasData && header.cells[0] === '' && options.columns === undefined) {
-    warnings.push(
+  const isKeyTyped = [...(options.textColumns ?? []), ...(options.numberColumns ?? [])].some(
+    (name) => requireColumn(header, name) === keyIndex,
+  );
+  refuseDoubts([
+    swallowed.doubt,
+    ...suspects.rowDoubts(options),
+    isKeyTyped ? undefined : suspects.roundedKeyDoubt,
+    droppedDataDoubt,
+    ...doubtsOf(columns, keyIndex, options),
+  ]);
+  for (const { textWarning } of columns) if (textWarning !== undefined) options.warn(textWarning);
+  if (dropsRowNumbers)
+    options.warn(
       'the first column has no name, and is left out: --first-column row stores it as "row"',
     );
-  }
-  // An explicit `--skip-footer 0` confirms that the last row is data.
-  if (options.skipFooter !== 0 && lastRow?.cells.some((cell) => TOTAL.test(cell)) === true) {
-    warnings.push(
-      `line ${lastRow.line} looks like a row of totals, and is imported as a record: --skip-footer ${(options.skipFooter ?? 0) + 1} leaves it out`,
-    );
-  }
-  for (const warning of warnings) if (warning !== undefined) options.warn(warning);
   // The second pass, now that the type of each column is known.
   return async function* () {
     for await (const rows of file.rows(separator, firstLine)) {
@@ -106,11 +108,8 @@ export async function scanCsv(
   };
 }
 
-/**
- * Yields the warnings about the columns after the first pass, and undefined for each check that
- * found nothing. Throws `Unreadable` if the decimal marks of two columns conflict.
- */
-function* warningsOf(
+/** Yields the doubts about the columns after the first pass, and undefined for each check that found nothing. */
+function* doubtsOf(
   columns: readonly Column[],
   keyIndex: number,
   options: RecordOptions,
@@ -123,28 +122,28 @@ function* warningsOf(
       hasPoints: columnWithPoints !== undefined,
       hasCommas,
     });
-    yield column.textWarning;
-    if (column.index !== keyIndex)
-      yield* [column.nullWarning, column.sentinelWarning, column.roundingWarning];
-    if (options.decimal === undefined) yield column.checkCommas(columnWithPoints);
+    if (column.index !== keyIndex) yield* column.valueDoubts();
+    if (options.decimal === undefined) yield column.commaDoubt(columnWithPoints);
   }
-  // These two warnings are given only for the first column that has them.
-  yield columns.find((column) => column.decimalWarning)?.decimalWarning;
-  yield columns.find((column) => column.quoteWarning)?.quoteWarning;
-  yield* quotedValueWarnings(columns);
+  // One option settles this doubt for all columns.
+  yield columns.find((column) => column.quoteDoubt)?.quoteDoubt;
+  if (columns.some((column) => column.hasUnquotedCell)) yield* quotedValueDoubts(columns, options);
 }
 
-/** Warns of cells such as `"42"` or `"true"`, whose quotes suggest that they were meant as text. */
-function* quotedValueWarnings(columns: readonly Column[]): Generator<string> {
+/** Finds cells such as `"42"` or `"true"`, whose quotes suggest that they were meant as text. */
+function* quotedValueDoubts(
+  columns: readonly Column[],
+  { quote }: RecordOptions,
+): Generator<string> {
   for (const type of ['number', 'boolean'] as const) {
+    if (type === 'boolean' && quote !== undefined) continue;
     const affected = columns
       .filter((column) => column.describeQuotedCell(type))
-      .slice(0, COLUMNS_PER_WARNING_MAX);
+      .slice(0, COLUMNS_PER_DOUBT_MAX);
     if (affected[0] === undefined) continue;
     const names = affected.map(({ nameOrPosition }) => nameOrPosition).join(',');
-    const confirmation =
-      type === 'number' ? `, and ${formatOption('number-columns', names)} confirms numbers` : '';
-    yield `${affected[0].describeQuotedCell(type)} is in quotes, but is stored as a ${type}: ${formatOption('text-columns', names)} keeps such cells as text${confirmation}`;
+    const asType = type === 'number' ? formatOption('number-columns', names) : '--quote double';
+    yield `${affected[0].describeQuotedCell(type)} is a ${type} in quotes: ${formatOption('text-columns', names)} stores such cells as text, and ${asType} as ${type}s`;
   }
 }
 
@@ -175,7 +174,7 @@ function columnsOf(
   }
   const valueOptions = { ...options, separator };
   // Missing-value markers do not apply to keys: the key `NA` may mean Namibia.
-  const keyOptions = { ...valueOptions, missing: undefined };
+  const keyOptions = { ...valueOptions, missing: undefined, isKey: true };
   return Array.from(
     storedIndexes,
     (index) =>

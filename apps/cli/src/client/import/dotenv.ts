@@ -1,6 +1,6 @@
 /**
  * Parses a `.env` file to the same values as the dotenv package. Variables in values are not
- * expanded. If dotenv would silently skip a line, the file is rejected.
+ * expanded. If dotenv would silently skip a line or cut a word at its `#`, the file is rejected.
  */
 import { positionAfter } from '../json-scanner.ts';
 import { type Imported, Unreadable } from './imported.ts';
@@ -19,6 +19,10 @@ const ASSIGNMENT = /[^\S\n]*(?:export[^\S\n]+)?([\w.-]+)(?:[^\S\n]*=|(:)[^\S\n])
 /** Matches `//`, `/*`, a Markdown code fence, `{` or `[{`. */
 const MEANT_AS_JSON = /^(?:\/[/*]|```|[{]|\[\s*[{])/;
 const UNQUOTED = /[^#\n]*/y;
+/** Ends only at a `#` after white space, as in a shell and in Docker Compose. */
+const UNQUOTED_WITH_HASH = /(?:[^#\n]+|(?<!\s)#)*/y;
+/** The escapes of Java properties, and those in `name = "value"` of TOML. */
+const FOREIGN_ESCAPE = /\\[:=]|\\u[\da-f]{4}|^\s*[\w.-]+ = ".*\\[^nr]/i;
 const QUOTES = new Set(['"', "'", '`']);
 
 export interface DotenvOptions {
@@ -28,7 +32,8 @@ export interface DotenvOptions {
    * accepted as an assignment, so that a YAML file is not mistaken for `.env`.
    */
   readonly isDeclaredAsDotenv: boolean;
-  readonly warn: (message: string) => void;
+  /** `--env-hash`: what a `#` within an unquoted word is. */
+  readonly hash: 'text' | 'comment' | undefined;
 }
 
 interface Assignment {
@@ -43,7 +48,7 @@ interface Assignment {
 
 /**
  * Yields a record for each name, with the last value assigned to it. The file is parsed twice: the
- * first pass reports errors and warnings, and finds each name's last assignment. So an invalid file
+ * first pass reports errors, and finds each name's last assignment. So an invalid file
  * yields no record.
  */
 export function* dotenvRecords(file: string, options: DotenvOptions): Generator<Imported, void> {
@@ -54,8 +59,7 @@ export function* dotenvRecords(file: string, options: DotenvOptions): Generator<
     (start) => matchAt(ASSIGNMENT, text, start)?.[1],
   );
   for (const { key, start } of assignments(text, options)) lastAssignments.set(key, start);
-  const secondPass = assignments(text, { ...options, warn: () => undefined });
-  for (const { place, key, start, rawValue } of secondPass) {
+  for (const { place, key, start, rawValue } of assignments(text, options)) {
     if (lastAssignments.isLast(key, start))
       yield { place, key, value: valueOf(rawValue), contentType: 'text/plain' };
   }
@@ -70,10 +74,14 @@ function* assignments(text: string, options: DotenvOptions): Generator<Assignmen
     if (matchAt(BLANK_TO_LINE_END, text, at) === null) {
       const place = `line ${line}`;
       const { key, valueStart } = readName(text, at, place, isFirst, options);
-      const rawValue = rawValueAt(text, valueStart);
+      const rawValue =
+        quotedValueAt(text, valueStart) ?? unquotedValueAt(text, valueStart, place, options);
       at = valueStart + rawValue.length;
-      if (isCommentInsideWord(text, at)) {
-        options.warn(`${place}: the value of ${key} ends at its #; quote it to keep the rest`);
+      if (!options.isDeclaredAsDotenv && FOREIGN_ESCAPE.test(text.slice(start, at))) {
+        throw new Unreadable(
+          place,
+          `${key} has an escape of Java properties or TOML, which cannot be read: convert the file to JSON, or keep the backslashes with --format env`,
+        );
       }
       yield { place, key, start, rawValue };
       isFirst = false;
@@ -110,13 +118,21 @@ function readName(
   );
 }
 
-function rawValueAt(text: string, start: number): string {
-  return quotedValueAt(text, start) ?? matchAt(UNQUOTED, text, start)?.[0] ?? '';
-}
-
-/** True at the `#` of `abc#def`, which starts a comment but was probably meant as text. */
-function isCommentInsideWord(text: string, at: number): boolean {
-  return text[at] === '#' && !/[\s"'`]/.test(text.charAt(at - 1));
+/** dotenv reads `ab#cd` as `ab`, and a shell as `ab#cd`. Messages omit the value, which may be a secret. */
+function unquotedValueAt(
+  text: string,
+  start: number,
+  place: string,
+  { hash }: DotenvOptions,
+): string {
+  const value = matchAt(UNQUOTED, text, start)?.[0] ?? '';
+  const end = start + value.length;
+  if (hash === 'comment' || text[end] !== '#' || /\s/.test(text.charAt(end - 1))) return value;
+  if (hash === 'text') return matchAt(UNQUOTED_WITH_HASH, text, start)?.[0] ?? '';
+  throw new Unreadable(
+    place,
+    'the value has a # without quotes: --env-hash text keeps it, and --env-hash comment ends the value there',
+  );
 }
 
 function matchAt(pattern: RegExp, text: string, at: number): RegExpExecArray | null {

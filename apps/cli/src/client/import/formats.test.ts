@@ -2,13 +2,13 @@ import { type Format, ImportFile } from './formats.ts';
 
 type Written = readonly [key: string, value: string, ...more: unknown[]];
 
-let warnings: string[];
-beforeEach(() => {
-  warnings = [];
-});
-
 /** `size` is the size of the chunks in which the file is read. */
-async function read(file: string | Uint8Array, size = 7, format?: Format) {
+async function read(
+  file: string | Uint8Array,
+  size = 7,
+  format?: Format,
+  envHash?: 'text' | 'comment',
+) {
   const bytes = Buffer.from(file);
   const pieces = async function* () {
     for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
@@ -16,7 +16,8 @@ async function read(file: string | Uint8Array, size = 7, format?: Format) {
   const found: Written[] = [];
   const records = new ImportFile(pieces(), {
     format,
-    warn: (text) => warnings.push(text),
+    envHash,
+    warn: () => undefined,
   }).records();
   for await (const { place: _, key, value, ...more } of records) {
     found.push([key, Buffer.from(value).toString('latin1'), ...Object.values(more)]);
@@ -124,7 +125,9 @@ test('a .env file has the values that dotenv reads', async () => {
     'TWICE=2',
   ];
   for (const end of ['\n', '\r\n', '\r']) {
-    expect((await read(lines.join(end))).map(([key, value]) => [key, value])).toEqual([
+    expect(
+      (await read(lines.join(end), 7, undefined, 'comment')).map(([key, value]) => [key, value]),
+    ).toEqual([
       ['PLAIN', 'a b'],
       ['EMPTY', ''],
       ['DOUBLE', 'a\n#\\"b\\"'],
@@ -134,10 +137,22 @@ test('a .env file has the values that dotenv reads', async () => {
       ['db.url-1', 'x://y?a=b'],
       ['TWICE', '2'],
     ]);
-    expect(warnings.splice(0)).toEqual([
-      expect.stringMatching(/^line 10: .*db.url-1 ends at its #/),
-    ]);
   }
+});
+
+test('a # within a word of a .env file is text if the user says so', async () => {
+  const found = await read('A=ab#cd # note\nB=#fff\nC= #note\nD="x"#note', 7, undefined, 'text');
+  expect(found.map(([, value]) => value)).toEqual(['ab#cd', '#fff', '', 'x']);
+});
+
+test.each([
+  [['aGk='], 'consul', ['hi']],
+  [['aGk='], 'export', ['aGk=']],
+  [['aGk=', 'a b'], undefined, ['aGk=', 'a b']],
+  [['true', '8080', ''], undefined, ['true', '8080', '']],
+] as const)('a list of the values %j with the format %s is %j', async (values, format, stored) => {
+  const file = JSON.stringify(values.map((value, i) => ({ key: `k${i}`, value })));
+  expect((await read(file, 7, format)).map(([, value]) => value)).toEqual(stored);
 });
 
 test('Consul flags become a tag, and keys with an etcd lease are marked', async () => {
@@ -154,6 +169,11 @@ const etcd = (fields: string): string => `{"kvs":[{"key":"YQ==","value":"MQ=="}]
 
 test.each([
   ['a: 1\nb: 2', 'line 1: this is neither JSON nor NAME=VALUE'],
+  ['A=1\nPASSWORD=ab#cd', 'line 2: the value has a # without quotes: --env-hash text'],
+  ['url=https\\://x', 'line 1: url has an escape of Java properties'],
+  ['name = "a \\"b\\""', 'line 1: name has an escape'],
+  ['[{"key":"a","value":"aGk="}]', '--format consul decodes them, and --format export'],
+  ['[{"key":"a","value":"YWJj"}]', 'the values may be base64'],
   ['A=1\n\nB\nC=2', 'line 3: this is not NAME=VALUE'],
   ['// Settings\n{"a": 1}', 'line 1: JSON cannot have comments'],
   ['# Settings\n{"a": 1}', 'line 2: JSON cannot have comments'],

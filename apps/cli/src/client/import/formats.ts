@@ -7,7 +7,7 @@
  */
 import { Limits } from '@kvstore/contract';
 import { JsonScanner, quoted } from '../json-scanner.ts';
-import { dotenvRecords } from './dotenv.ts';
+import { type DotenvOptions, dotenvRecords } from './dotenv.ts';
 import { Fields, type JsonMember, similarName } from './fields.ts';
 import { type Imported, Unreadable } from './imported.ts';
 import { JsonInput, RECORD_CHARS_MAX, recordTooLargeError } from './input.ts';
@@ -17,6 +17,7 @@ import {
   type ObjectMember,
   objectRecords,
 } from './object-records.ts';
+import { MaybeBase64 } from './maybe-base64.ts';
 import { consulRecord, etcdRecord, KVSTORE_FIELDS, kvstoreRecord } from './records.ts';
 
 export const FORMATS = ['export', 'consul', 'etcd', 'object', 'env'] as const;
@@ -25,8 +26,9 @@ export type Format = (typeof FORMATS)[number];
 export interface ReadOptions {
   /** If absent, the format is detected from the content. */
   readonly format?: Format | undefined;
-  /** Whether the file name indicates a `.env` file. JSON content is still read as JSON. */
+  /** Whether the file name indicates a `.env` file. */
   readonly isNamedEnv?: boolean;
+  readonly envHash?: DotenvOptions['hash'];
   /** If set, the file is an object, and its nested values become keys, whose parts this joins. */
   readonly separator?: string | undefined;
   readonly warn: (message: string) => void;
@@ -77,6 +79,8 @@ export class ImportFile {
       const startsLikeJson = firstCharacter === '{' || firstCharacter === '[';
       const isDotenv = format === undefined ? !startsLikeJson : format === 'env';
       if (isDotenv) return yield* await this.#readDotenv();
+      if (this.#options.envHash !== undefined)
+        throw new Unreadable('line 1', '--env-hash is for .env files, and this is JSON');
       yield* this.#readJson(firstCharacter);
       await this.#input.expect('');
     } finally {
@@ -107,7 +111,7 @@ export class ImportFile {
   }
 
   async #readDotenv(): Promise<Iterable<Imported, void>> {
-    const { format, isNamedEnv = false, warn } = this.#options;
+    const { format, isNamedEnv = false, envHash } = this.#options;
     const { line: firstLine } = this.#input;
     const max = Limits.valueBytesMax;
     const text = await this.#input.lookAhead(max + 1);
@@ -115,7 +119,7 @@ export class ImportFile {
       return dotenvRecords(text, {
         firstLine,
         isDeclaredAsDotenv: isNamedEnv || format === 'env',
-        warn,
+        hash: envHash,
       });
     }
     const cause = `this is not JSON, and a .env file may have at most ${max} characters`;
@@ -133,14 +137,17 @@ export class ImportFile {
   /** Reads an array: a Consul export, or export lines joined by `jq --slurp`. */
   async *#readArray(): AsyncGenerator<Imported, void> {
     let { format } = this.#options;
+    const undecided = new MaybeBase64(format === undefined);
     for await (const itemNumber of this.#input.elements(ARRAY_BRACKETS)) {
       const place = `line ${this.#input.line}, item ${itemNumber}`;
       const members = await this.#readRecord(place);
       // The first record decides the format: only Consul's records have `flags`.
       format ??= members.some(([name]) => name.toLowerCase() === 'flags') ? 'consul' : 'export';
       if (itemNumber === 1) refuseWithoutKey(members, place);
-      yield (format === 'consul' ? consulRecord : kvstoreRecord)(members, place);
+      if (format === 'consul') yield consulRecord(members, place);
+      else yield* undecided.add(kvstoreRecord(members, place), members.length);
     }
+    yield* undecided.end();
   }
 
   async #readRecord(place: string): Promise<readonly JsonMember[]> {

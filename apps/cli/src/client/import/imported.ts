@@ -1,6 +1,8 @@
 /** The record type shared by all import formats, and the error for a rejected file. */
 import { CommandError } from '../../command-error.ts';
 
+const DOUBTS_MAX = 20;
+
 export interface Imported {
   /** The record's position in the file, for messages. */
   readonly place: string;
@@ -28,6 +30,16 @@ export class Unreadable extends CommandError {
   constructor(place: string, cause: string) {
     super(`${place}: ${cause}`);
   }
+}
+
+/**
+ * Refuses a file that has two plausible readings. Each doubt names the option for each reading. All
+ * are reported together, so that one more run is enough.
+ */
+export function refuseDoubts(doubts: Iterable<string | undefined>): void {
+  const found = [...doubts].filter((doubt) => doubt !== undefined);
+  if (found.length === 0) return;
+  throw new Unreadable('the file is ambiguous', found.slice(0, DOUBTS_MAX).join('. Also, '));
 }
 
 /** Rejects a lone surrogate, which JSON can express and `Buffer.from` would silently replace. */

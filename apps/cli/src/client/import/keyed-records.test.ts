@@ -73,7 +73,17 @@ test.each([
   ['[{"id":1},{"id":"1"}]', 'item 2: the key "1" is also used in line 1, item 1'],
   ['[{"id":1},{"id":null}]', 'item 2: a record needs one member "id"'],
   ['[{"id":1},', 'ends in the middle'],
-  ['id,price,groups\na,1.5,"1,2"', 'line 2: "1,2" may be a list'],
+  ['id,price,groups\na,1.5,"1,2"', '"1,2" in line 2 may be a list'],
+  ['id,groups\na,"1,2"', 'may be a list'],
+  ['id,n\na,$1.5', "drop the unit with --unit '$', or store text with --text-columns n"],
+  ['id,n\na,1\nb,unavailable', '--missing unavailable, or store text'],
+  ['id,n\na,1\nTotal,1', 'line 3 looks like a row of totals'],
+  ['id,a\nk,x\nid,b', 'line 3 may be a header'],
+  ['id,n\n1.23457E+15,a', 'the key "1.23457E+15" in line 2 looks rounded'],
+  ['id;ean\na;4,00638E+12', 'looks rounded'],
+  ['id,a,n\r\n\r\nk,"x,""\r\n",1\rl,,"2"', '"2" in line 5 is a number in quotes'],
+  [',id\nAnn,a', 'the first column has no name, but has "Ann"'],
+  ['id\nBia\xb3ystok', 'ystok" with --encoding windows-1250'],
   ['id,a,b\nk,x,y\nid,b,a', 'line 3: this header differs'],
   ['id,a\nk,x\nA,ID', 'line 3: this header differs'],
 ])('%j is refused', async (text, cause) => {
@@ -81,20 +91,23 @@ test.each([
 });
 
 test.each([
-  ['id,n\na,1\nb,n/a', 'stored as text, because of "n/a" in line 3'],
-  ['id,n\na,$1.5', 'stored as text'],
-  ['id,n\na,1\nTotal,1', 'line 3 looks like a row of totals'],
+  ['id,n\na,1\nb,007', 'stored as text, because of "007" in line 3'],
   ['Stock\nid,n\na,1', 'the table begins in line 2'],
-  ['id\nTür', 'if "Tür" is wrong'],
-  ['id,groups\na,"1,2"', 'may be a list'],
-  ['id,a\nk,x\nid,b', 'line 3 may be the header of another table'],
-  ['id,n\n1.23457E+15,a', 'the key "1.23457E+15" in line 2 looks rounded'],
-  ['id,a,n\r\n\r\nk,"x,""\r\n",1\rl,,"2"', '"2" in line 5 is in quotes'],
-  ['id;ean\na;4,00638E+12', 'looks rounded'],
 ])('%j gets a warning', async (text, warning) => {
   const warn = jest.fn();
   await read(sourceOf(Buffer.from(text, 'latin1')), { warn });
   expect(warn.mock.calls).toEqual([[expect.stringContaining(warning)]]);
+});
+
+test('NA and NULL among numbers or booleans are missing values, except in the key', async () => {
+  expect(await read(sourceOf('id,n,sold\n1,NA,true\nNA,2,NULL'))).toEqual([
+    '1={"id":"1","sold":true}',
+    'NA={"id":"NA","n":2}',
+  ]);
+});
+
+test('--all-rows stores rows that look like a header or like totals', async () => {
+  expect(await read(sourceOf('id,a\nk,x\nid,b\nTotal,c1'), { keepsAllRows: true })).toHaveLength(3);
 });
 
 test('the separator row of a Markdown table is not a record', async () => {
@@ -117,6 +130,11 @@ test('the limit of cells does not count the empty ones at the end of a row', asy
 
 test.each([
   'id,a,b\nk,1.002,0.5',
+  'id,2025,2026\nk,1,2',
+  'id,kind\nk,id',
+  'id,n\nk,"0,5"',
+  '"id","n"\n"k","5"',
+  'id\tname\na\tDesk\nb\t"Lamp, green"',
   'id,n\n"1a","1,234.5"',
   'id,note,n\na,"one, two\nthree",1',
   'id,n\n"a ""1"", b",1',

@@ -41,7 +41,7 @@ const LABEL_COLUMN_NAME =
  */
 const FRACTION = /^-?\d+[.,]\d+$/;
 /**
- * Columns that only number the rows. No warning names them, even if they match `LABEL_COLUMN_NAME`.
+ * Columns that only number the rows. They are no labels, even if they match `LABEL_COLUMN_NAME`.
  */
 const ROW_NUMBER_NAME = /^(?:entry|row|record|event|sample)[ _]?id$/i;
 
@@ -111,7 +111,7 @@ export class Labels {
   }
 
   /**
-   * Checks a row's unused columns for overlooked labels, which `warning` reports. Called during the
+   * Checks a row's unused columns for overlooked labels, which `doubt` reports. Called during the
    * first pass over the file.
    */
   recordRow(series: string, { cells, line }: Row): void {
@@ -132,10 +132,10 @@ export class Labels {
   }
 
   /**
-   * A warning about a column whose labels differ within one series. It suggests the options that
+   * The doubt about a column whose labels differ within one series. It suggests the options that
    * split the series.
    */
-  get warning(): string | undefined {
+  get doubt(): string | undefined {
     // A row number is not a label.
     const changes = [...this.#firstLabelChanges].filter(
       ([column]) => !ROW_NUMBER_NAME.test(nameOf(this.#layout, column)),
@@ -151,7 +151,7 @@ export class Labels {
       [...labelIndexes, column].map(reference).join(','),
     );
     const filterOption = formatOption('where', `${reference(column)}=${cell}`);
-    return `column ${reference(column)} changes to ${quoted(cell)} in line ${line}, but the rows are read as one series: ${splitOption} makes a series for each label, ${filterOption} takes one label, and --ignore-labels confirms one series`;
+    return `column ${reference(column)} changes to ${quoted(cell)} in line ${line}: ${splitOption} makes a series for each label, ${filterOption} takes one label, and --ignore-labels makes one series`;
   }
 
   /**

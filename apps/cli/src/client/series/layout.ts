@@ -112,12 +112,6 @@ export function layoutOfTable(table: Table, separator: string, options: LayoutOp
   if (timeIndexes.includes(valueIndex))
     throw new Unreadable(`line ${first.line}`, '--value-column names the column of the times');
   checkTimeParts(table, timeIndexes, valueIndex, options);
-  const remainingColumnCount = usedCellCount(first) - timeIndexes.length - takenColumns.length;
-  if (userChoice === undefined && remainingColumnCount > 1) {
-    options.warn(
-      `of ${formatCells(first)}, column ${valueIndex + 1} is read as the values: --value-column chooses another`,
-    );
-  }
   return {
     separator,
     first,

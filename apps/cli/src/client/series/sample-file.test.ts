@@ -85,11 +85,13 @@ test.each<[string, Options]>([
   ['1798372800000999999,5', { unit: 'ns' }],
   ['202612271300,5', { unit: 'date', zone }],
   ['46383.5,5', { unit: 'excel', zone: new TimeZone('UTC') }],
+  [`time,value,hum\n${NOON},5.000,41.5`, {}],
+  [`{"time":${NOON},"value":5.000}`, {}],
   [`value,time\n5,${NOON}`, {}],
   [`,time,temp\n0,${ISO},5`, {}],
   [`time,101,102\n${ISO},4,5`, { valueColumn: '102' }],
   [`4,5,${NOON}`, { timeColumn: '3', valueColumn: '2' }],
-  [`1,\n2,NaN\n${ISO},5`, { skipsEmpty: true }],
+  [`1,\n2,NaN\n${ISO},5`, { skipsEmpty: true, unit: 'ms' }],
   [`1,2\n${ISO};5,000`, { skipLines: 1, decimal: 'comma' }],
   ['Date,Day,Time,kg\n2026-12-27,Sun,13:00,5', { zone, valueColumn: 'kg' }],
   ['Time,Date,value\n13:00,2026-12-27,5', { zone }],
@@ -116,8 +118,8 @@ test.each<[string, string | RegExp, Options]>([
   ['x,1\n2,3', 'line 1: the time', {}],
   ['time,value\n1,oops\nno data\n2,3', /line [23]: the/, {}],
   ['1,1e999', 'the value', {}],
-  ['1;1.234', '--decimal', {}],
-  ['1;1,5\n2;2.5', 'line 2: the value', {}],
+  ['1;1.234', '--decimal', { unit: 'ms' }],
+  ['1;1,5\n2;2.5', 'line 2: the value', { unit: 'ms' }],
   ['1,2\n3,"4\n5,6', 'line 2: a quote', {}],
   ['2026-01-02,1', '--time-zone', {}],
   ['01/02/2026,1', '--date-order', { zone }],
@@ -126,7 +128,13 @@ test.each<[string, string | RegExp, Options]>([
   ['2026-02-30T00:00:00Z,1', 'the time', {}],
   ['1767312000000000,1', '--time-unit', {}],
   ['1001,1\n1002,2', '--keep-last', { unit: 'us' }],
-  ['time,room,value\n1,a,1\n2,a,1\n1,b,1', 'line 4 has the same millisecond as line 2', {}],
+  ['time,value\n1,1\n2,1\n1,2', 'line 4 has the same millisecond as line 2', {}],
+  ['time,room,value\n1,a,1\n2,b,1', '--series-column room makes a series for each label', {}],
+  ['1,-999', '--missing -999 leaves it out, and --no-missing stores the number', {}],
+  ['time,temp,rssi\n1,21 °C,-60', 'add --value-column', {}],
+  ['year,value\n2024,1', 'a year, a month', {}],
+  ['date,value\n202611,1', 'a year, a month', {}],
+  ['date,sleep,value\n2026-12-27,7:30,1', 'column 2 may be the time of day', { zone }],
   ['date,hour,value\n2026-12-27,13,1', 'column 2 looks like a part of the time', { zone }],
   ['date,value,at\n2026-12-27 00:00:00,1,13:00', '--time-column 1,3 reads it', { zone }],
   ['time,tz,value\n2026-12-27 13:00,+05:00,1', 'column 2 looks like a part', { zone }],
@@ -150,7 +158,8 @@ test.each<[string, string | RegExp, Options]>([
   ['{"samples":[{"time_ms":1,"value":1}],"revision":4}', 'jq .samples', {}],
   ['1.79837E+12,1', 'rounded', {}],
 ])('%j is refused before the first append', async (text, cause, options) => {
-  const first = appends(text, options).next();
+  const isSmallTime = /^(?:time,.*\n)?\d,/.test(text);
+  const first = appends(text, { ...(isSmallTime && { unit: 'ms' }), ...options }).next();
   await expect(first).rejects.toThrow(cause);
   await expect(first).rejects.toBeInstanceOf(UsageError);
 });
@@ -160,11 +169,9 @@ test.each([
   [20261227, 'date'],
   [20261227120000, 'date'],
   [46383, 'excel'],
-])('%d stays milliseconds, with a warning that names the unit %s', async (time, unit) => {
-  expect(await read(`${time},1`)).toEqual([{ time, value: 1 }]);
-  expect(warnings).toEqual([expect.stringContaining(`add --time-unit ${unit},`)]);
-  await read(`${time},1`, { unit: 'ms' });
-  expect(warnings).toEqual([]);
+])('%d needs a unit, and the error names %s', async (time, unit) => {
+  await expect(read(`${time},1`)).rejects.toThrow(`add --time-unit ${unit},`);
+  expect(await read(`${time},1`, { unit: 'ms' })).toEqual([{ time, value: 1 }]);
 });
 
 test('local times just before and after a daylight saving change get the matching offset', async () => {
@@ -213,16 +220,16 @@ test.each([
 test('samples are split into batches at both limits of an append', async () => {
   const sizes = (count: number, stepMs: number) => {
     const lines = Array.from({ length: count }, (_, i) => `${(count - i) * stepMs},${i}`);
-    return Array.fromAsync(appends(lines.join('\n')), ({ samples }) => samples.length);
+    return Array.fromAsync(
+      appends(lines.join('\n'), { unit: 'ms' }),
+      ({ samples }) => samples.length,
+    );
   };
   expect(await sizes(20_001, 1)).toEqual([10_000, 10_000, 1]);
   expect(await sizes(1_001, 3_600_000)).toEqual([500, 500, 1]);
 });
 
 test.each<[string, string, Options]>([
-  ['year,value\n2024,1', 'a year, a month', {}],
-  ['date,value\n202611,1', 'a year, a month', {}],
-  ['date,sleep,value\n2026-12-27,7:30,1', 'column 2 is read as the time of day', { zone }],
   ['date,sleep,value\n2026-12-27,7:30,1', 'is left out', { zone, timeColumn: 'date' }],
   ['date,klo,value\n2026-12-27,13.00,1', 'read as 00:00', { zone }],
 ])('%j gets the warning %j', async (text, warning, options) => {

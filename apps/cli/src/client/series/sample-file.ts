@@ -15,7 +15,7 @@ import type { Sample } from '@kvstore/client';
 import { UsageError } from '@kvstore/config';
 import { Limits } from '@kvstore/contract';
 import { describeSentinel, remedyForText } from '../csv/column.ts';
-import { type Row, usedCellCount } from '../csv/csv-file.ts';
+import type { Row } from '../csv/csv-file.ts';
 import {
   DecimalMarkDetector,
   equalsMissingValue,
@@ -27,7 +27,7 @@ import {
 } from '../csv/numbers.ts';
 import type { DecimalMark } from '../csv/options.ts';
 import { SwallowedRows } from '../csv/swallowed-rows.ts';
-import { Unreadable } from '../import/imported.ts';
+import { refuseDoubts, Unreadable } from '../import/imported.ts';
 import { DuplicateFinder } from '../import/repeats.ts';
 import type { Source } from '../import/source.ts';
 import { quoted } from '../json-scanner.ts';
@@ -42,10 +42,9 @@ export interface SampleOptions extends LayoutOptions, LabelOptions, TimeOptions 
   /** `--missing`: markers for missing data, such as `-999`. Rows with such a value are left out. */
   readonly missing?: readonly string[];
   readonly valueUnit?: string | undefined;
-  /**
-   * `--keep-last`: of several samples with the same time, the last one is kept, without a warning
-   * or an error.
-   */
+  /** `--no-missing`: numbers such as `-999` are values. */
+  readonly hasNoMissing?: boolean;
+  /** `--keep-last`: of several samples with the same time, the last one is kept. */
   readonly keepsLast?: boolean;
 }
 
@@ -142,14 +141,21 @@ class SampleFile {
    * number of rows that `--where` selects, including those without a value.
    */
   async #checkTimes(): Promise<{ readonly decimalMark: DecimalMark; readonly rowCount: number }> {
-    const { decimal: declaredMark, missing, where = [], warn } = this.#options;
+    const {
+      decimal: declaredMark,
+      missing,
+      hasNoMissing = false,
+      where = [],
+      warn,
+    } = this.#options;
     const { layout, isCsv } = this.#table;
     const decimalDetector = new DecimalMarkDetector(layout.separator, declaredMark);
+    const otherCellsDetector = new DecimalMarkDetector(layout.separator, undefined);
     // Detects rows that stray quotes have merged into one cell.
     const mergedRowDetector = new SwallowedRows(layout.first, layout.separator, this.#options);
-    // A warning about the first value that looks like a marker for missing data, but was not
+    // The doubt about the first value that looks like a marker for missing data, but was not
     // declared with `--missing`.
-    let sentinelWarning: string | undefined;
+    let sentinelDoubt: string | undefined;
     let rowNumber = 0;
     for await (const rows of this.#table.read()) {
       for (const row of rows) {
@@ -162,9 +168,12 @@ class SampleFile {
         const value = this.#valueTextOf(row);
         if (value === undefined) continue;
         decimalDetector.observeCell(value, row.line);
-        if (isUndeclaredSentinel(value, missing))
-          sentinelWarning ??= describeSentinel({ cell: value, line: row.line });
-        this.#labels.recordRow(series, row);
+        if (decimalDetector.knownMark === undefined && /[.,]/.test(value))
+          for (const cell of row.cells) otherCellsDetector.observeCell(cell, row.line);
+        if (!hasNoMissing && isUndeclaredSentinel(value, missing))
+          sentinelDoubt ??= describeSentinel({ cell: value, line: row.line }, '--no-missing');
+        // A row without a value is left out or refused, whatever its labels are.
+        if (!NO_VALUE.test(value)) this.#labels.recordRow(series, row);
         // When summer time ends, a local time stands for two instants, and the right one is not
         // known yet. Record both: the second pass rules out false duplicates.
         for (const time of instants)
@@ -173,25 +182,26 @@ class SampleFile {
     }
     if (rowNumber === 0 && where.length > 0)
       throw new UsageError('no row matches --where, which compares whole cells case-sensitively');
-    const csvWarnings = isCsv ? [mergedRowDetector.warning, decimalDetector.warning] : [];
-    const warnings = [
-      ...csvWarnings,
-      sentinelWarning,
-      this.#labels.warning,
-      this.#timeReader.doubtfulUnitWarning,
-    ];
-    for (const warning of warnings) if (warning !== undefined) warn(warning);
+    refuseDoubts([
+      isCsv ? mergedRowDetector.doubt : undefined,
+      sentinelDoubt,
+      this.#labels.doubt,
+      this.#timeReader.unitDoubt,
+    ]);
+    // The numbers of JSON have decimal points.
+    const hasPoints = !isCsv || otherCellsDetector.knownMark === 'point';
+    decimalDetector.considerOtherColumns({ hasPoints, hasCommas: false });
     if (this.#timeReader.hasTruncated) warn('times are truncated to whole milliseconds');
     return { decimalMark: decimalDetector.resolveMark(), rowCount: rowNumber };
   }
 
   /**
-   * The second pass: validates the values, and reports the first duplicate time. Returns the number
+   * The second pass: validates the values, and refuses a duplicate time. Returns the number
    * of samples.
    */
   async #checkValues(decimalMark: DecimalMark): Promise<number> {
     let count = 0;
-    let seeksDuplicate = this.#options.keepsLast !== true;
+    const seeksDuplicate = this.#options.keepsLast !== true;
     if (seeksDuplicate)
       await this.#duplicateTimes.narrowSuspects(() => this.#identities(decimalMark));
     for await (const rows of this.#readRowsWithValue(decimalMark)) {
@@ -202,8 +212,9 @@ class SampleFile {
         if (!seeksDuplicate) continue;
         const earlierLine = this.#duplicateTimes.findEarlier(identityOf(row), row.line);
         if (earlierLine === undefined) continue;
-        this.#reportDuplicate(row.line, earlierLine);
-        seeksDuplicate = false;
+        throw new UsageError(
+          `line ${row.line} has the same millisecond as line ${earlierLine}, and would replace it: name all columns of the time in --time-column, separate sensors with --series-column or --where, or discard the earlier sample with --keep-last`,
+        );
       }
     }
     return count;
@@ -218,23 +229,6 @@ class SampleFile {
         `the clocks repeat the hour of line ${this.#firstLineResolvedByOrder}: the order of the rows decides which of its samples are summer time`,
       );
     }
-  }
-
-  /**
-   * Reports two rows with the same time. In a plain TIME,VALUE file, the later row is taken as a
-   * correction, with a warning. If the file has more columns, or its times were truncated, the rows
-   * may be distinct samples, so the import fails.
-   */
-  #reportDuplicate(line: number, earlierLine: number): void {
-    const cause = `line ${line} has the same millisecond as line ${earlierLine}`;
-    if (usedCellCount(this.#table.layout.first) > 2 || this.#timeReader.hasTruncated) {
-      throw new UsageError(
-        `${cause}, and would replace it: name all columns of the time in --time-column, separate sensors with --series-column or --where, or discard the earlier sample with --keep-last`,
-      );
-    }
-    this.#options.warn(
-      `${cause}: only the last sample of each time is kept, which --keep-last confirms`,
-    );
   }
 
   async *#identities(decimalMark: DecimalMark): AsyncGenerator<string, void> {

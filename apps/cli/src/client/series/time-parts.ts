@@ -9,7 +9,7 @@
  */
 import { usedCellCount } from '../csv/csv-file.ts';
 import type { CsvOptions } from '../csv/options.ts';
-import { Unreadable } from '../import/imported.ts';
+import { refuseDoubts, Unreadable } from '../import/imported.ts';
 import { cellsOf, nameOf, type Table } from './table.ts';
 import { isDate } from './times.ts';
 
@@ -115,10 +115,11 @@ function timeOfDayColumn(
   if (named.length === 1) return named[0];
   const next = dateColumn + 1;
   if (!candidates.includes(next) || options.timeColumn !== undefined) return undefined;
-  if (table.hasHeader)
-    options.warn(
-      `column ${next + 1} is read as the time of day: --time-column ${dateColumn + 1} leaves it out`,
-    );
+  if (table.hasHeader) {
+    refuseDoubts([
+      `column ${next + 1} may be the time of day: --time-column ${dateColumn + 1},${next + 1} reads it, and --time-column ${dateColumn + 1} leaves it out`,
+    ]);
+  }
   return next;
 }
 

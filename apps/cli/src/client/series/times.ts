@@ -79,9 +79,9 @@ class InvalidTimeError extends Error {}
 
 export class TimeReader {
   /**
-   * A warning about the first number that was read as milliseconds, but looks like something else.
+   * The doubt about the first number without a unit that does not look like milliseconds.
    */
-  doubtfulUnitWarning: string | undefined;
+  unitDoubt: string | undefined;
   /** Whether digits below a millisecond were dropped. */
   hasTruncated = false;
   readonly #options: TimeOptions;
@@ -156,7 +156,7 @@ export class TimeReader {
   #parseNumber(wholePart: string, fraction: string, inputLabel: string): Instants {
     const unit = this.#useOption('unit');
     if (unit === undefined) {
-      this.doubtfulUnitWarning ??= unitWarning(wholePart, inputLabel);
+      this.unitDoubt ??= unitDoubt(wholePart, inputLabel);
       // Without a unit, the number must be whole milliseconds.
       return Number(fraction) === 0 ? [Number(wholePart)] : INVALID_TIME;
     }
@@ -265,7 +265,7 @@ function remedyFor(text: string): string {
   return FORMAT_HINT;
 }
 
-function unitWarning(number: string, inputLabel: string): string | undefined {
+function unitDoubt(number: string, inputLabel: string): string | undefined {
   if (number.length === MILLISECOND_DIGITS || Number(number) >= Limits.seriesTimeEndMs)
     return undefined;
   const read = isoOf(Number(number));
