@@ -9,11 +9,10 @@ import { DAY_MS, HOUR_MS } from '../faults/inject/clocks.ts';
 import { libfaketime, wrongClock } from '../faults/inject/faketime.ts';
 import { SharedSite } from '../faults/shared-site.ts';
 import { aimedAt } from '../faults/victims.ts';
-import { releasedNode } from '../releases/fixtures.ts';
 import { EACH_LAYOUT } from '../support/cluster-process.ts';
 import { fakeClock, setFakeClock } from '../support/host/faketime.ts';
 import { installedPackage, runInstalled, startInstalled } from '../support/installed-package.ts';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
+import { killLeftovers } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const MONTH_MS = 30 * DAY_MS;
@@ -153,14 +152,3 @@ test.each([MONTH_MS, -MONTH_MS])(
     expect(await kv.get('new/expired')).toBeUndefined();
   },
 );
-
-test('an export from 0.3.0 by a clock that is ahead warns', async () => {
-  const dataDir = join(directory.path, 'released');
-  const { rest } = await NodeProcess.start({ dataDir, program: releasedNode('f2b7a88e') });
-  await clientOf(rest).put('session', 'live', { ttl: '1h' });
-  const { env, setClock } = machine('client');
-  const exported = async () => (await runInstalled(['export', '--endpoints', rest], env)).output;
-  expect(await exported()).not.toContain('clock');
-  await setClock(MONTH_MS);
-  expect(await exported()).toContain('the clock of this machine is ahead');
-});

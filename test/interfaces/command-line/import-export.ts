@@ -58,6 +58,22 @@ export function testImportAndExport(session: Session): void {
     );
   });
 
+  test('an export asks which of several namespaces, and keeps the time of expiry', async () => {
+    const shop = kv.namespace('shop');
+    await shop.put('token', 'secret', { ttl: '1h' });
+    const expiresAt = (await shop.get('token'))?.expiresAt?.toISOString();
+    const [unnamed, named] = [kvstore('export'), kvstore('export -n shop')];
+    await shop.delete('token');
+    expect(unnamed).toMatchObject({ code: 2, out: '' });
+    expect(unnamed.notices).toContain('has keys in shop: choose one with --namespace');
+    expect(JSON.parse(named.out)).toEqual({
+      key: 'token',
+      value: 'secret',
+      content_type: expect.any(String) as string,
+      expires_at: expiresAt,
+    });
+  });
+
   test('a file is checked before the first write, and a pipe stops at its bad line', async () => {
     const lines = ['a', 'b', 'k'.repeat(2_000), 'c'].map((key) => `{"key":"${key}","value":""}\n`);
     writeFileSync(file('bad'), lines.join(''));

@@ -105,7 +105,15 @@ export async function recordStore(
   const claims = await readClaims(node.rest);
   const foldersAndOrder = await readFoldersAndOrder(node.rest);
   const login = ['--user', ADMIN.username, '--password-file', join(dataDir, 'password')];
-  const words = [join(programs, 'cli/main.js'), 'export', '--endpoints', node.rest, ...login];
+  const words = [
+    join(programs, 'cli/main.js'),
+    'export',
+    '-n',
+    'default',
+    '--endpoints',
+    node.rest,
+    ...login,
+  ];
   writeFileSync(
     join(dataDir, 'export.jsonl'),
     execFileSync(process.execPath, words, { maxBuffer: 2 ** 30 }),

@@ -10,7 +10,6 @@ import { ConfirmButton, ActionOutcome } from '../parts/controls.tsx';
 import { plural } from '../parts/format.ts';
 import { useAction } from '../parts/hooks.ts';
 import { saveFile } from '../parts/save-file.ts';
-import { secondsUntil, setStoreTime } from '../parts/store-time.ts';
 import { hasPermission } from '../permissions.ts';
 import type { Session } from '../session.ts';
 
@@ -107,8 +106,6 @@ export function SelectionActions({
  */
 async function exportKeys(kv: KvClient, keys: readonly string[]): Promise<string> {
   const entries = await kv.getMany(keys);
-  // Resync with the store's time, because the browser's clock may have changed since the login.
-  if (entries.some((entry) => entry?.expiresAt)) setStoreTime((await kv.call('WhoAmI', {})).time);
   const lines = entries.flatMap((entry) => (entry && !entry.lease ? lineOf(entry) : []));
   saveFile(`${kv.namespaceName}.jsonl`, new Blob(lines));
   const skipped = keys.length - lines.length;
@@ -126,7 +123,7 @@ function lineOf(entry: Entry): string {
     content_type,
     content_encoding: content_encoding || undefined,
     tags,
-    ttl_seconds: expiresAt && Math.max(Math.ceil(secondsUntil(expiresAt)), 1),
+    expires_at: expiresAt?.toISOString(),
   };
   return `${JSON.stringify(line)}\n`;
 }

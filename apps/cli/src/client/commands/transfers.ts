@@ -7,12 +7,12 @@
  *
  * The whole input is validated before the first write, except for a dump from a pipe.
  *
- * Times to live are measured by `StoreClock`. If that cannot get the store's time, it uses this
+ * An import measures times to live by `StoreClock`. If that cannot get the store's time, it uses this
  * machine's (`isLocal`).
  */
 import { type Arguments, type Options, UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
-import { type Entry, KvError } from '@kvstore/client';
+import { type Entry, type KvClient, KvError } from '@kvstore/client';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import { choiceOf, CSV_OPTIONS, csvOptionsOf } from '../csv/options.ts';
@@ -44,9 +44,7 @@ const PROGRESS_OPTION = {
 
 const FORMAT_NAMES = [...FORMATS, 'yaml'] as const;
 
-const CLOCK_TOLERANCE_MS = 60_000;
-const CLOCK_AHEAD_NOTICE =
-  'the clock of this machine is ahead of the store, so the exported times to live are too short: correct the clock, and export again';
+const NAMESPACES_SHOWN_MAX = 10;
 
 const exportKeys: ClientCommand = {
   name: 'export',
@@ -54,20 +52,17 @@ const exportKeys: ClientCommand = {
   operations: [],
   summary: 'Prints keys with their values and metadata, as JSON lines for import',
   details:
-    "All keys are read at one revision. Each time to live is the remaining time, measured by the store's clock. Keys with a lease are left out, because they expire with the client that holds the lease.",
+    'All keys are read at one revision. A store with several namespaces needs --namespace. Keys keep the time at which they expire. Keys with a lease are left out, because they expire with the client that holds the lease.',
   options: { ...PROGRESS_OPTION, revision: { value: 'N', text: 'as of this revision' } },
   printsTables: false,
   wordsAllowedEmpty: () => ['PREFIX'],
-  async run({ kv, output }, args) {
+  async run({ kv, output, chosenNamespace }, args) {
     const [prefix = ''] = args.words;
     // The 1 is the minimum. Without the option, the revision is undefined.
     const revision = args.number('revision', 1);
+    if (chosenNamespace === undefined) await refuseOtherNamespaces(kv);
     const progress = new Progress('keys', args.has('progress'));
     let leasedCount = 0;
-    const clock = new StoreClock(kv);
-    // The store lists no expired keys at its current revision. So if a key looks expired by this
-    // machine's clock, that clock is ahead.
-    let sawExpiredKey = false;
     const readOptions = revision === undefined ? {} : { revision };
     const verifiedUtf8Keys = new Set<string>();
     // Throws if the stored key is not valid UTF-8. A listing replaces invalid bytes with U+FFFD,
@@ -87,17 +82,29 @@ const exportKeys: ClientCommand = {
           continue;
         }
         if (entry.key.includes('\uFFFD')) await checkKeyIsUtf8(entry.key);
-        const remainingMs = entry.expiresAt && (await clock.msUntil(entry.expiresAt.getTime()));
-        if (remainingMs !== undefined && remainingMs < -CLOCK_TOLERANCE_MS) sawExpiredKey = true;
-        yield lineOf(entry, remainingMs);
+        yield lineOf(entry);
       }
     };
     await output.printJsonLines(exportLines(), (line) => line);
     progress.end();
     if (leasedCount > 0) notice(`left out ${leasedCount} keys with a lease`);
-    if (sawExpiredKey && clock.isLocal && revision === undefined) notice(CLOCK_AHEAD_NOTICE);
   },
 };
+
+/** An export has one namespace. Without a choice, it must not pass for a copy of the whole store. */
+async function refuseOtherNamespaces(kv: KvClient): Promise<void> {
+  const reply = await kv.call('Namespaces', {}).catch((error: unknown) => {
+    // A user may be allowed to read some keys, but not to list the namespaces.
+    if (KvError.is(error, 'PERMISSION_DENIED')) return undefined;
+    throw error;
+  });
+  const names = (reply?.namespaces ?? []).map(({ name = '' }) => name);
+  if (names.every((name) => name === 'default')) return;
+  const more = names.length > NAMESPACES_SHOWN_MAX ? ', …' : '';
+  throw new UsageError(
+    `an export has one namespace, and the store has keys in ${names.slice(0, NAMESPACES_SHOWN_MAX).join(', ')}${more}: choose one with --namespace`,
+  );
+}
 
 function invalidUtf8Error(key: string): CommandError {
   return new CommandError(
@@ -105,7 +112,7 @@ function invalidUtf8Error(key: string): CommandError {
   );
 }
 
-function lineOf(entry: Entry, remainingMs: number | undefined): Row {
+function lineOf(entry: Entry): Row {
   const { key, value = '', encoding, content_type, content_encoding, tags } = entry.toJSON();
   return {
     key,
@@ -114,8 +121,7 @@ function lineOf(entry: Entry, remainingMs: number | undefined): Row {
     content_type,
     ...(content_encoding && { content_encoding }),
     ...(tags && Object.keys(tags).length > 0 && { tags }),
-    // At least one second, because an import reads 0 as "never expires".
-    ...(remainingMs !== undefined && { ttl_seconds: Math.max(Math.ceil(remainingMs / 1_000), 1) }),
+    ...(entry.expiresAt && { expires_at: entry.expiresAt.toISOString() }),
   };
 }
 
