@@ -152,7 +152,7 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
     for (let n = 0; n < 20; n++) {
       const { revision } = safe[random.below(safe.length)]!;
       const point = ['--from', source.cluster_id, '--revision', String(revision)];
-      await backup(fresh, 'restore', '--replace', ...point);
+      await backup(fresh, 'restore', '--replace', '--all', ...point);
       expect(await contentOf(fresh)).toEqual(writes.at(revision));
     }
   });

@@ -103,7 +103,7 @@ test('a cluster in use that is behind the backup warns that the order is lost', 
 test('with the level held, a restore says that the order waits for the level', async () => {
   const { node, time } = await startChat(HELD);
   const waits = `Keeping it needs feature level ${KEPT_CREATION_LEVEL}`;
-  expect(await restoreInto(node, '--time', time, '--replace')).toContain(waits);
+  expect(await restoreInto(node, '--time', time, '--replace', '--all')).toContain(waits);
   await node.stop();
 
   expect(await restoreFromFiles('held', time, HELD)).toContain(waits);

@@ -36,7 +36,8 @@ async function backUp(): Promise<void> {
 }
 
 function restore(...range: readonly string[]) {
-  return kvstore(node.rest, 'backup', 'restore', '--backup', backup, '--replace', ...range);
+  const scope = range.length > 0 ? range : ['--all'];
+  return kvstore(node.rest, 'backup', 'restore', '--backup', backup, '--replace', ...scope);
 }
 
 async function putLeased(key: string, n: number): Promise<void> {

@@ -167,7 +167,7 @@ longTest()(
     expect(backup(second, 'restore', ...to, '--revision', String(revision)).status).toBe(0);
     expect(await contentOf(second)).toEqual(writes.at(revision));
     expect(backup(second, 'restore', ...to).status).toBe(1);
-    expect(backup(second, 'restore', ...to, '--replace').rows).toMatchObject([
+    expect(backup(second, 'restore', ...to, '--replace', '--all').rows).toMatchObject([
       { source: { revision: last } },
     ]);
     expect(await contentOf(second)).toEqual(writes.at(last));
@@ -267,7 +267,7 @@ test('a protected store comes back protected, with its settings, and a lock stay
   await kv.call('LockAcquire', { name: 'job/lock', lease });
   const from = ['--from', part.rows[0]!.source.cluster_id];
   const settings = { users: 'restored', roles: 'restored', limits: 'kept', retention: 'restored' };
-  expect(backup(node, 'restore', ...from, '--replace')).toMatchObject({
+  expect(backup(node, 'restore', ...from, '--replace', '--all')).toMatchObject({
     status: 0,
     stderr: expect.stringMatching(`^${PLAIN_TEXT}.*sinks are paused: old.*\n$`) as string,
     rows: [{ phase: 'done', keys: 2, kept_keys: 1, settings: { ...settings, quotas: 'restored' } }],
@@ -391,7 +391,9 @@ longTest()('a restore pauses a running sink before it removes the keys', async (
     for (const namespace of ['a', 'b', 'c']) await kv.namespace(namespace).put('k', 'v');
     await eventually('the puts arrive', async () => (await receiver.received()).length >= 3);
     expect(backup(node, 'now').status).toBe(0);
-    expect(backup(node, 'restore', '--replace').stderr).toContain('sinks are paused: search');
+    expect(backup(node, 'restore', '--replace', '--all').stderr).toContain(
+      'sinks are paused: search',
+    );
     await kv.call('SinkResume', { name: 'search', resync: true });
     const types = async () =>
       (await receiver.received()).map((json) => (JSON.parse(json) as { type: string }).type);

@@ -131,7 +131,7 @@ test('array indexes and case-insensitive indexes agree with a model through rest
     await east.start();
     await model.exercise(east.url);
 
-    await run(east.url, `backup restore --backup ${id} --replace`);
+    await run(east.url, `backup restore --backup ${id} --replace --all`);
     model.users = new Map(backedUp);
     await model.exercise(east.url);
 

@@ -101,7 +101,7 @@ test('both kinds of restore bring back the keys of a time, and refuse the old re
   await expect(call(restored, 'kv/range', { ...ALL, revision })).rejects.toThrow('compacted');
   await write(restored, '\xfe', LEASE);
 
-  await kvstore(node, `backup restore --replace --time ${time}`);
+  await kvstore(node, `backup restore --replace --all --time ${time}`);
   expect(await contentOf(node, 'unleased')).toEqual(expected);
   await write(node, '\xff', '6000000');
 });

@@ -110,7 +110,7 @@ test('two regions converge after a partition and a kill, and a restore of everyt
 
   await west.call('PUT', path('bob'), 'newest');
   await settled();
-  await restore(east, { replace: true, revision });
+  await restore(east, { replace: true, all: true, revision });
   const isReported = async () => /was restored/.test(String((await shown(west))['detail']));
   await eventually('the other region reports it', isReported, WAIT_MS);
   expect([(await shown(east))['state'], await values('bob')]).toEqual([

@@ -134,8 +134,10 @@ test('a standby refuses a restore, and does not copy a restore of its primary', 
   );
   await primary.call('PUT', 'keys/new', 'v');
   await standby.catchUp();
-  expect(await restore(standby, { replace: true })).toMatch(/only a primary accepts writes/);
-  expect(await restore(primary, { replace: true, revision })).toMatch(/"done"/);
+  expect(await restore(standby, { replace: true, all: true })).toMatch(
+    /only a primary accepts writes/,
+  );
+  expect(await restore(primary, { replace: true, all: true, revision })).toMatch(/"done"/);
   await eventually('the standby reports it', async () =>
     /was restored/.test(String((await standby.mirror())['detail'])),
   );

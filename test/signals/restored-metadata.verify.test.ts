@@ -54,7 +54,7 @@ test('keys keep their versions and times, and replace live ones with a version a
 
   await running.kv.delete('large');
   for (const key of [...KEYS, 'small']) await running.kv.put(key, 'later');
-  await run(...restore, '--replace');
+  await run(...restore, '--replace', '--all');
   const withVersions = (...versions: number[]) =>
     expected.map((key, n) => ({ ...key, version: versions[n] }));
   expect(await metadataOf(running.kv)).toEqual(withVersions(3, 5));

@@ -87,7 +87,7 @@ test.each(EACH_LAYOUT)(
         expect(after.ids).toEqual(expect.arrayContaining(before.ids));
         expect(Math.abs(after.newestMs - Date.now())).toBeLessThan(HOUR_MS);
         expect(Math.abs(after.nextMs - Date.now())).toBeLessThan(DAY_MS + HOUR_MS);
-        await run(url, 'backup', 'restore', '--replace');
+        await run(url, 'backup', 'restore', '--replace', '--all');
         expect(await kv.get('session')).toMatchObject({ expiresAt });
         before = after;
       });

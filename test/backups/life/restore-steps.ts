@@ -61,7 +61,7 @@ export async function restoreInPlace(life: Life): Promise<void> {
   await life.putLeased();
   const [{ id } = { id: '' }] = (await api.backups()).backups ?? [];
   const point = life.pick(life.points);
-  const request = { ...fieldsOf(life, point), replace: true };
+  const request = { ...fieldsOf(life, point), replace: true, all: true };
   const restored = restoredInPlace(life.state, point.state);
   if (breachesOf(restored).length > 0) return expectRefusal(life, api, request);
   await whileClientsWrite(api, () => restoreAskingForSource(life, api, request));
@@ -76,7 +76,7 @@ export async function restoreBeforeSkips(life: Life): Promise<void> {
     const { revision, state } = life.points.at(-1) as Point;
     const restored = restoredInPlace(life.state, state);
     if (breachesOf(restored).length === 0) {
-      await restoreAskingForSource(life, life.api, { revision, replace: true });
+      await restoreAskingForSource(life, life.api, { revision, replace: true, all: true });
       life.state = restored;
     }
     await life.settle();

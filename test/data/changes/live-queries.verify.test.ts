@@ -64,7 +64,7 @@ test.each(eachLayout({ inCi: 'nodes' }))(
       await model.check();
     }
 
-    await run(cluster, `backup restore --backup ${id} --replace`);
+    await run(cluster, `backup restore --backup ${id} --replace --all`);
     await model.check();
 
     const snapshots = model.count('snapshot');

@@ -47,7 +47,7 @@ export interface ClientCommand {
 
 /** The `namespaceHelp` of commands that cover the whole store unless a range is given. */
 export const STORE_WIDE_NAMESPACE_HELP =
-  'only this namespace; default: all namespaces (with --prefix: KVSTORE_NAMESPACE, then default)';
+  'only this namespace; default: all, unless KVSTORE_NAMESPACE is set (with --prefix: that variable, then default)';
 
 /** The `namespaceHelp` of commands that cover all namespaces unless one is chosen. */
 export const ONLY_NAMESPACE_HELP = 'only this namespace; default: KVSTORE_NAMESPACE, then all';

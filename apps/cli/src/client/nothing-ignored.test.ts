@@ -202,7 +202,9 @@ test.each([
   ["env a -- ''", 'the program to start is missing'],
   ["backup restore --prefix '' --revision 1 --replace", '--prefix is empty'],
   ["backup restore --namespace '' --replace", '--namespace is empty'],
-  ['backup restore --revision 0 --replace', '--revision must be at least 1'],
+  ['backup restore --replace', '--all to replace everything'],
+  ['backup restore --all -n shop', '--all cannot be combined with --namespace'],
+  ['backup restore --revision 0 --replace --all', '--revision must be at least 1'],
   ['backup restore --revision 1 --backup 20261223T020000Z-1', 'cannot be combined'],
   ['backup restore --no-wait --progress', 'cannot be combined'],
   ['backup restore --prefix --replace', '--replace looks like an option'],
@@ -240,6 +242,20 @@ test.each([
   const { refusal, error } = await typed(line);
   expect(refusal).toContain(cause);
   expect(error).toBeInstanceOf(UsageError);
+});
+
+test('a restore does not ignore KVSTORE_NAMESPACE', async () => {
+  const env = jest.replaceProperty(process, 'env', { ...process.env, KVSTORE_NAMESPACE: 'shop' });
+  try {
+    expect((await typed('backup restore')).refusal).toContain('add --namespace shop');
+    expect((await typed('backup restore --replace')).refusal).toContain('add --namespace shop');
+    expect((await typed('backup restore --prefix a')).requests.join()).toContain('shop');
+    expect((await typed('backup restore --all')).requests).toEqual([
+      expect.not.stringContaining('shop'),
+    ]);
+  } finally {
+    env.restore();
+  }
 });
 
 test.each([

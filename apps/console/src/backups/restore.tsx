@@ -41,7 +41,8 @@ export function RestoreForm({ session: { kv }, backups = [], onStarted }: Restor
       ...(namespace && { only_namespace: namespace }),
       ...(prefix && { prefix }),
       ...(from && { from }),
-      replace: existing === 'replace',
+      replace: existing !== 'refuse',
+      ...(existing === 'all' && { all: true }),
     });
   const start = async (confirmed: Request): Promise<void> =>
     void (await kv.call('Restore', confirmed, { timeout: '60s' }));
@@ -71,6 +72,7 @@ export function RestoreForm({ session: { kv }, backups = [], onStarted }: Restor
           choices={[
             ['refuse', 'do not restore'],
             ['replace', 'replace them'],
+            ['all', 'replace the whole store'],
           ]}
         />
         <button class="destructive">Restore</button>

@@ -66,13 +66,13 @@ test('a ticket gives access to its own restore without credentials, and to nothi
   }
 
   // A logged-in user needs no ticket, and a new restore invalidates the previous ticket.
-  const { restore } = await clientOf('all').call('Restore', { replace: true });
+  const { restore } = await clientOf('all').call('Restore', { replace: true, all: true });
   expect(restore?.ticket).toBeUndefined();
   expect(await codeOf(clientOf().call('BackupList', asked))).toBe('UNAUTHENTICATED');
 });
 
 test.each([
-  [{}, ['all']],
+  [{ all: true }, ['all']],
   [{ only_namespace: 'one' }, ['all', 'tenant']],
   [{ prefix: 'secret:' }, ['all']],
   [{ prefix: 'app' }, ['all']],

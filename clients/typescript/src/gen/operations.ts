@@ -2658,6 +2658,8 @@ export interface RestoreRequest {
    * range must be empty.
    */
   readonly replace?: boolean;
+  /** Confirms that the whole store is restored. Required with `replace` if neither `only_namespace` nor `prefix` is set. */
+  readonly all?: boolean;
 }
 
 export interface RestoreResponse {

@@ -69,6 +69,7 @@ export class RestoreProgress {
  */
 function undoAdvice({ undo, request }: RestoreCheckpoint): string {
   if (undo === undefined || undo.revision === 0) return '';
-  const range = request.namespace === undefined ? 'everything' : 'the same range';
-  return ` To get back the keys from before this restore, restore ${range} with \`--from ${undo.history} --revision ${undo.revision} --replace\`.`;
+  const [range, all] =
+    request.namespace === undefined ? ['everything', ' --all'] : ['the same range', ''];
+  return ` To get back the keys from before this restore, restore ${range} with \`--from ${undo.history} --revision ${undo.revision} --replace${all}\`.`;
 }

@@ -254,7 +254,9 @@ async function expectEmptyUnlessReplacing(
   throw new BackupError(
     'NOT_EMPTY',
     `${where} has ${keys} ${noun}${which}, and a restore would mix with ${them}`,
-    `To remove ${them} first, choose "replace them" in the console, \`--replace\` on the command line, or \`replace\` in a request.`,
+    namespace === undefined
+      ? `To remove ${them} first, choose "replace the whole store" in the console, \`--replace --all\` on the command line, or \`replace\` and \`all\` in a request.`
+      : `To remove ${them} first, choose "replace them" in the console, \`--replace\` on the command line, or \`replace\` in a request.`,
   );
 }
 

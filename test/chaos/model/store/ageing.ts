@@ -77,7 +77,7 @@ async function restore(admin: Administrator): Promise<void> {
     Boolean((await backupsOf(admin)).backups?.length),
   );
   await admin.call('DeleteRange', { prefix: 'users/' });
-  await restoreInPlace(admin, { revision });
+  await restoreInPlace(admin, { revision, all: true });
 }
 
 export async function restoreInPlace(

@@ -1,7 +1,7 @@
 /** Restores from a backup. The backup service does the work, and the command polls for the result. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvError, type ReplyOf } from '@kvstore/client';
-import type { Arguments } from '@kvstore/config';
+import { type Arguments, UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';
 import { STORE_WIDE_NAMESPACE_HELP, type ClientCommand } from '../client-command.ts';
@@ -26,7 +26,7 @@ export const restore: ClientCommand = {
   operations: ['Restore'],
   summary: 'Restores this cluster, or a lost one, to a point in time',
   details:
-    'Without a time or a revision, the command restores the latest state that was archived. Without --namespace and --prefix it restores everything, and the cluster must be empty unless --replace is given. The restore continues if this command is interrupted: kvstore backup list shows its progress.',
+    'Without a time or a revision, the command restores the latest state that was archived. Without --namespace and --prefix it restores everything, and the cluster must be empty unless --replace and --all are given. The restore continues if this command is interrupted: kvstore backup list shows its progress.',
   options: {
     time: {
       value: 'TIME',
@@ -36,6 +36,7 @@ export const restore: ClientCommand = {
     revision: { value: 'N', text: 'as of this revision', excludes: ['backup'] },
     backup: { value: 'ID', text: 'as of this backup' },
     prefix: { value: 'TEXT', text: 'only keys with this prefix' },
+    all: { text: 'all namespaces; needed to --replace everything', excludes: ['prefix'] },
     from: { value: 'CLUSTER', text: 'id or name of the old cluster, if there are several' },
     replace: {
       text: 'removes the existing keys, except locks and other keys of live leases',
@@ -45,7 +46,7 @@ export const restore: ClientCommand = {
   },
   async run(session, args) {
     const { restore: initialState } = await session.kv
-      .call('Restore', requestOf(args))
+      .call('Restore', requestOf(args, session.chosenNamespace))
       .catch(rethrowRefusal);
     if (initialState === undefined)
       throw new CommandError(
@@ -78,26 +79,33 @@ function rethrowRefusal(error: unknown): never {
   throw restoreError((error as KvError).message, reason);
 }
 
-function requestOf(args: Arguments) {
+function requestOf(args: Arguments, chosenNamespace: string | undefined) {
   const prefix = args.text('prefix') ?? '';
-  const environmentNamespace = process.env['KVSTORE_NAMESPACE'] ?? '';
-  // A KVSTORE_NAMESPACE left in the environment would silently reduce a full restore to one
-  // namespace. So the variable is used only together with --prefix.
-  const defaultNamespace = prefix === '' ? '' : environmentNamespace;
-  const isVariableIgnored = prefix === '' && environmentNamespace !== '';
-  if (isVariableIgnored && !args.has('namespace')) {
-    warn(
-      'all namespaces are restored, regardless of KVSTORE_NAMESPACE: use --namespace to restore only one',
-    );
+  const isAll = args.has('all');
+  if (isAll && args.has('namespace'))
+    throw new UsageError('--all cannot be combined with --namespace');
+  if (!isAll && prefix === '' && !args.has('namespace')) {
+    // The variable may be meant, or left over in the shell of someone who restores a lost cluster.
+    if (chosenNamespace !== undefined) {
+      throw new UsageError(
+        `KVSTORE_NAMESPACE is set: add --namespace ${chosenNamespace} to restore only that namespace, or --all for all of them`,
+      );
+    }
+    if (args.has('replace')) {
+      throw new UsageError(
+        '--replace alone would remove the keys of every namespace: add --namespace or --prefix, or --all to replace everything',
+      );
+    }
   }
   return {
     time: args.text('time') ?? '',
     revision: args.number('revision', 1) ?? 0,
     backup: args.text('backup') ?? '',
-    only_namespace: args.text('namespace') ?? defaultNamespace,
+    only_namespace: isAll ? '' : (chosenNamespace ?? ''),
     prefix,
     from: args.text('from') ?? '',
     replace: args.has('replace'),
+    ...(isAll && { all: true }),
   };
 }
 

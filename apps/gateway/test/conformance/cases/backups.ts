@@ -108,7 +108,12 @@ export const restore: OperationCases = {
         reason: 'NOT_EMPTY',
         says: /Nothing was changed: there are keys. Say/,
       },
-      { ask: { replace: true }, reply: { restore: { phase: 'done' } } },
+      { ask: { replace: true, all: true }, reply: { restore: { phase: 'done' } } },
+    ],
+    'to replace everything needs all': [
+      { ask: { replace: true }, reply: 'INVALID_ARGUMENT', says: /`all` in a request/ },
+      { ask: { replace: true, prefix: '' }, reply: 'INVALID_ARGUMENT', says: /`all` in a request/ },
+      { ask: { all: true, prefix: 'a/' }, reply: 'INVALID_ARGUMENT', says: /cannot be combined/ },
     ],
     'a time without a zone': [
       {

@@ -720,6 +720,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "RestoreRequest.prefix": "Restores only keys with this prefix. Default: all keys.",
     "RestoreRequest.from": "The id or name of the cluster whose backups are restored. Required if the destination has backups of several clusters.",
     "RestoreRequest.replace": "If true, existing keys in the restored range are deleted, except those attached to live leases. By default, the range must be empty.",
+    "RestoreRequest.all": "Confirms that the whole store is restored. Required with `replace` if neither `only_namespace` nor `prefix` is set.",
     "RestoreState.since": "The time when the restore was requested, which is unique to this restore.",
     "RestoreState.phase": "The phase of the restore: \"waiting\", \"choosing\", \"reading\", \"replaying\", \"removing\", \"copying\", \"comparing\", \"done\" or \"failed\".",
     "RestoreState.done": "The progress of the current phase, in bytes, log entries or keys, depending on the phase.",

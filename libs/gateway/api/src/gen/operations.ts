@@ -1458,6 +1458,7 @@ const RestoreRequest = message('RestoreRequest', [
   ['prefix', 5, 'text', 'one'],
   ['from', 6, 'text', 'one'],
   ['replace', 7, 'bool', 'one'],
+  ['all', 8, 'bool', 'one'],
 ]);
 const RestoreResponse = message('RestoreResponse', [
   ['restore', 1, RestoreState, 'optional'],

@@ -55,6 +55,14 @@ function requestOf(request: RequestOf<'Restore'>): RestoreRequest {
       'from is too long: specify the id or the name of the cluster that made the backups',
     );
   const isWholeStore = namespace === '' && prefix === '';
+  if (request.all && !isWholeStore)
+    refuseField('all cannot be combined with only_namespace or prefix: specify only one');
+  // An empty field equals an absent one, so an unset variable must not widen the range to everything.
+  if (replace && isWholeStore && !request.all) {
+    refuseField(
+      'replace without a namespace or a prefix would remove the keys of every namespace: name one, or choose "replace the whole store" in the console, `--all` on the command line, or `all` in a request',
+    );
+  }
   return {
     kind: 'restore',
     time: points.time ? new Date(timeOf(time, 'time')).toISOString() : undefined,
