@@ -30,7 +30,7 @@ const server = createServer((request, response) => {
       const { 'idempotency-key': _, ...others } = headers;
       requests.push(JSON.stringify([method, url.replace(/timeout=\w+/, ''), others, body]));
       // A watch begins with a listing of one key, and would never end.
-      const isListing = url.startsWith('/api/v1/keys?') && !/limit=1&/.test(url);
+      const isListing = /^\/api\/v1\/(?:keys\?|namespaces)/.test(url) && !/limit=1&/.test(url);
       const listing = { entries: [{ key: '300/a', value: 'b' }], count: 1 };
       response.writeHead(isListing ? 200 : 403, { 'content-type': 'application/json' });
       response.end(JSON.stringify(isListing ? listing : { code: 'PERMISSION_DENIED', detail: '' }));
@@ -245,7 +245,7 @@ test.each([
 });
 
 test('a restore does not ignore KVSTORE_NAMESPACE', async () => {
-  const env = jest.replaceProperty(process, 'env', { ...process.env, KVSTORE_NAMESPACE: 'shop' });
+  process.env['KVSTORE_NAMESPACE'] = 'shop';
   try {
     expect((await typed('backup restore')).refusal).toContain('add --namespace shop');
     expect((await typed('backup restore --replace')).refusal).toContain('add --namespace shop');
@@ -254,7 +254,7 @@ test('a restore does not ignore KVSTORE_NAMESPACE', async () => {
       expect.not.stringContaining('shop'),
     ]);
   } finally {
-    env.restore();
+    delete process.env['KVSTORE_NAMESPACE'];
   }
 });
 

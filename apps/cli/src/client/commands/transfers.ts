@@ -93,12 +93,8 @@ const exportKeys: ClientCommand = {
 
 /** An export has one namespace. Without a choice, it must not pass for a copy of the whole store. */
 async function refuseOtherNamespaces(kv: KvClient): Promise<void> {
-  const reply = await kv.call('Namespaces', {}).catch((error: unknown) => {
-    // A user may be allowed to read some keys, but not to list the namespaces.
-    if (KvError.is(error, 'PERMISSION_DENIED')) return undefined;
-    throw error;
-  });
-  const names = (reply?.namespaces ?? []).map(({ name = '' }) => name);
+  const { namespaces = [] } = await kv.call('Namespaces', {});
+  const names = namespaces.map(({ name = '' }) => name);
   if (names.every((name) => name === 'default')) return;
   const more = names.length > NAMESPACES_SHOWN_MAX ? ', …' : '';
   throw new UsageError(
