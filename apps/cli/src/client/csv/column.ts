@@ -57,6 +57,9 @@ const NULL_MARKER = /^(?:NULL|null|NA|#N\/A|\\N)$/;
 const NO_NUMBER = /^(?:nan|null|#?n\/?a|\\n)$/i;
 /** A list of ids has no sign, no leading zero, and no thousands separator. */
 const NOT_A_LIST = /^[−-]|^0,|,0\d|[.]/;
+/** `1 002` may be a code, but beside plain numbers it may also have a thousands separator. */
+const SPACED_THOUSANDS = /^[−-]?[1-9]\d{0,2}(?:[\s'’]\d{3})+$/;
+const SPREADSHEET_ERROR = /^#.+[!?]$/;
 const ESCAPE = /\\[nrt\\']/;
 /** The longest text that may be a marker for a missing value, such as `unavailable`. */
 const MISSING_MARKER_CHARS_MAX = 30;
@@ -85,6 +88,8 @@ export class Column {
   #hasCodes = false;
   /** The number of quantities, such as `5` or `5 kg`, minus the number of other cells. */
   #quantityLead = 0;
+  #hasPlainNumbers = false;
+  #hasSpacedThousands = false;
   #mayBeLists = true;
   #firstNonNumber: CellExample | undefined;
   #firstWithEscape: CellExample | undefined;
@@ -150,12 +155,15 @@ export class Column {
     const cellType = hadUnit ? 'number' : typeOf(cell);
     if (this.#type === undefined) this.#type = cellType;
     else if (this.#type !== cellType) this.#type = 'text';
+    if (cellType !== 'number') this.#firstNonNumber ??= { cell, line };
     const isQuantity =
       cellType === 'number' || (UNIT_SIGN.test(cell) && unitOf(cell) !== undefined);
     this.#hasNumbers ||= isQuantity || isNumber(cell);
     this.#quantityLead += isQuantity ? 1 : -1;
-    this.#hasCodes ||= !isQuantity && /\d/.test(cell);
-    if (cellType !== 'number') this.#firstNonNumber ??= { cell, line };
+    this.#hasPlainNumbers ||= cellType === 'number';
+    if (isQuantity || SPREADSHEET_ERROR.test(cell)) return;
+    if (SPACED_THOUSANDS.test(cell)) this.#hasSpacedThousands = true;
+    else this.#hasCodes ||= /\d/.test(cell);
   }
 
   /** The name or the position by which an option can refer to this column. */
@@ -165,7 +173,8 @@ export class Column {
 
   /** Whether the cells are mostly quantities, and the others are words such as `unavailable`. */
   get #mayBeNumbers(): boolean {
-    return !this.#hasCodes && this.#quantityLead >= 0 && this.#options.isKey !== true;
+    if (this.#hasCodes || this.#options.isKey === true) return false;
+    return this.#quantityLead >= 0 || (this.#hasPlainNumbers && this.#hasSpacedThousands);
   }
 
   /** Explains why a column of codes or words is text, although some of its cells are numbers. */

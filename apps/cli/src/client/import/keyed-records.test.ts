@@ -77,6 +77,8 @@ test.each([
   ['id,groups\na,"1,2"', 'may be a list'],
   ['id,n\na,$1.5', "drop the unit with --unit '$', or store text with --text-columns n"],
   ['id,n\na,1\nb,unavailable', '--missing unavailable, or store text'],
+  ['id,n\na,998\nb,1 002\nc,12 000', 'store numbers with --number-columns n, or store text'],
+  ['id,n\na,1\nb,#DIV/0!', 'has numbers, but also "#DIV/0!"'],
   ['id,n\na,1\nTotal,1', 'line 3 looks like a row of totals'],
   ['id,a\nk,x\nid,b', 'line 3 may be a header'],
   ['id,n\n1.23457E+15,a', 'the key "1.23457E+15" in line 2 looks rounded'],
