@@ -5,7 +5,6 @@ import type { KvLogger } from '@kvstore/lifecycle/logs';
 import type { HttpLimits } from '@kvstore/nest-kit';
 import type { HealthRegistry, HostsConfig } from '@kvstore/process';
 import type { ExchangeProtection, ServiceParts } from '@kvstore/service';
-import type { GraphqlOptions } from './graphql/graphql-options.ts';
 import type { GrpcLimits } from './grpc/grpc-server.ts';
 import type { TrustedProxies } from './proxy/trusted-proxies.ts';
 import type { GatewayTls } from './tls/gateway-tls.ts';
@@ -23,7 +22,6 @@ export interface GatewayOptions extends Omit<
   readonly etcd?: EtcdOptions | undefined;
   readonly log: KvLogger;
   readonly health: HealthRegistry;
-  readonly graphql?: GraphqlOptions;
   /**
    * Tells the other gateways whether this one requires credentials, and learns whether they do.
    * Absent if the store has no other gateways.

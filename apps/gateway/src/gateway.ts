@@ -81,7 +81,7 @@ export class Gateway {
     this.#options = options;
     this.#openGateways = openGateways;
     const keyRoutes = new KeyRoutes(service.calls);
-    const graphql = new GraphqlLoader(service, options.graphql ?? {});
+    const graphql = new GraphqlLoader(service);
     this.routes = RoutesModule.register({ service, health, keyRoutes, graphql });
     graphql.registerMetrics(options.metrics);
     const restRoutes = withJsonRoutes(hotKeyRoutes(keyRoutes, service.calls), service.calls);

@@ -162,7 +162,6 @@ export async function openGateway(
     proxies: await openProxies(config),
     corsOrigins: config.corsOrigins,
     hosts: config,
-    graphql: { hasStrictInputs: config.graphqlStrictInputs === 'true' },
     bodiesBytesMax: memory.bodyBytes,
     answers: answerBudget,
     watchersMax: memory.watchersMax,

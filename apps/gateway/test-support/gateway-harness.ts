@@ -58,8 +58,6 @@ export class GatewayHarness {
   /** Set it before `start`. */
   answers = new AnswerBudget();
   /** Set it before `start`. */
-  hasStrictInputs = false;
-  /** Set it before `start`. */
   limits: Pick<GatewayOptions, 'watchersMax' | 'bodiesBytesMax'> = {};
   #gateway: Gateway | undefined;
 
@@ -102,7 +100,6 @@ export class GatewayHarness {
       log: this.log,
       httpLimits,
       corsOrigins,
-      graphql: { hasStrictInputs: this.hasStrictInputs },
     };
     const threads = Number(process.env['KV_GATEWAY_THREADS'] ?? 1);
     const { gateway, access } =

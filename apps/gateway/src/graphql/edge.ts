@@ -35,8 +35,7 @@ import { DocumentCache } from './execution/document-cache.ts';
 import { Engine } from './execution/engine.ts';
 import { execute, type PreparedOperation } from './execution/execute.ts';
 import { Endpoints, GraphqlContext } from './graphql-context.ts';
-import type { GraphqlOptions } from './graphql-options.ts';
-import { type InputWarning, inputWarnings } from './input-warnings.ts';
+import { refuseSlips } from './input-slips.ts';
 import { lostResultsError } from './lost-results.ts';
 import {
   PersistedQueries,
@@ -65,10 +64,9 @@ const SUBSCRIBED: Outcome = { status: 200, json: undefined, code: 'OK' };
 /** `threadChannel` asks the gateway's other threads for the text of a persisted query. */
 export async function startEdge(
   service: Service,
-  options: GraphqlOptions,
   threadChannel?: PersistedQueryChannel,
 ): Promise<GraphqlEdge> {
-  return new GraphqlEdge(service, await Engine.start(), options, threadChannel);
+  return new GraphqlEdge(service, await Engine.start(), threadChannel);
 }
 
 export class GraphqlEdge {
@@ -76,7 +74,6 @@ export class GraphqlEdge {
   readonly handlerFactory: SocketHandlerFactory;
   readonly documents: DocumentCache;
   readonly persistedQueries: PersistedQueries;
-  readonly #options: GraphqlOptions;
   readonly #answerBudget: AnswerBudget;
   readonly #calls: Calls;
   readonly #engine: Engine;
@@ -86,14 +83,8 @@ export class GraphqlEdge {
   readonly #refusalMonitor: OperationMonitor;
   readonly #loadedAtMs = performance.now();
 
-  constructor(
-    service: Service,
-    engine: Engine,
-    options: GraphqlOptions,
-    threadChannel?: PersistedQueryChannel,
-  ) {
+  constructor(service: Service, engine: Engine, threadChannel?: PersistedQueryChannel) {
     this.persistedQueries = new PersistedQueries(threadChannel);
-    this.#options = options;
     this.#answerBudget = service.answers;
     this.#calls = service.calls;
     this.#refusalMonitor = service.monitor.monitorFor('graphql', 'document');
@@ -197,7 +188,7 @@ export class GraphqlEdge {
       return SUBSCRIBED;
     }
     const isMutation = prepared.plan.operation === OperationTypeNode.MUTATION;
-    const warnings = isMutation ? this.#checkInputs(prepared) : [];
+    if (isMutation) refuseSlips(prepared);
     // The answer's text may turn out not to fit in memory. Record that a mutation has begun, so
     // that the error in that case does not claim that nothing was written.
     context.text.hasMutationBegun ||= isMutation;
@@ -206,20 +197,7 @@ export class GraphqlEdge {
     const lost = isMutation ? lostResultsError(prepared.plan, executed) : undefined;
     if (lost !== undefined) errors.push(responseError(lost, this.#calls, exchange.requestId));
     const code = errors[0]?.extensions.code ?? 'OK';
-    return { status: 200, json: resultJson(errors, executed.data, warnings), code };
-  }
-
-  /**
-   * Returns warnings about mutation inputs that are probably mistakes. With
-   * `graphql_strict_inputs`, throws the first one as a `FailureException` instead.
-   */
-  #checkInputs(prepared: PreparedOperation): readonly InputWarning[] {
-    const warnings = inputWarnings(prepared);
-    const [first] = warnings;
-    if (first === undefined || this.#options.hasStrictInputs !== true) return warnings;
-    return refuse(
-      `Nothing was written, because graphql_strict_inputs refuses ${first.path.join()}: ${first.message}`,
-    );
+    return { status: 200, json: resultJson(errors, executed.data), code };
   }
 
   #prepare({ body, mayWrite }: GraphqlRequest): PreparedOperation {

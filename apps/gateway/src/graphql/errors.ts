@@ -29,15 +29,10 @@ interface ResponseError extends GraphQLFormattedError {
 }
 
 /** `data` is JSON text. It is omitted if the request was rejected before execution. */
-export function resultJson(
-  errors: readonly GraphQLFormattedError[],
-  data?: string,
-  warnings: readonly object[] = [],
-): string {
+export function resultJson(errors: readonly GraphQLFormattedError[], data?: string): string {
   if (data === undefined) return JSON.stringify({ errors });
-  const extensions = warnings.length === 0 ? '' : `,"extensions":${JSON.stringify({ warnings })}`;
-  if (errors.length === 0) return `{"data":${data}${extensions}}`;
-  return `{"errors":${JSON.stringify(errors)},"data":${data}${extensions}}`;
+  if (errors.length === 0) return `{"data":${data}}`;
+  return `{"errors":${JSON.stringify(errors)},"data":${data}}`;
 }
 
 /**

@@ -5,19 +5,16 @@
 import type { MetricRegistry } from '@kvstore/metrics';
 import type { Service } from '@kvstore/service';
 import type { GraphqlEdge } from './edge.ts';
-import type { GraphqlOptions } from './graphql-options.ts';
 import type { PersistedQueryChannel } from './persisted-queries.ts';
 
 export class GraphqlLoader {
   readonly #service: Service;
-  readonly #options: GraphqlOptions;
   readonly #persistedQueryChannel: PersistedQueryChannel | undefined;
   #edgePromise: Promise<GraphqlEdge> | undefined;
   #loadedEdge: GraphqlEdge | undefined;
 
-  constructor(service: Service, options: GraphqlOptions) {
+  constructor(service: Service) {
     this.#service = service;
-    this.#options = options;
     // Lets the gateway's threads ask each other for the text of a persisted query, by its hash.
     this.#persistedQueryChannel = service.thread?.channel('persisted queries', (sha256: string) =>
       this.#loadedEdge?.persistedQueries.find(sha256),
@@ -41,7 +38,7 @@ export class GraphqlLoader {
   loadEdge(): Promise<GraphqlEdge> {
     this.#edgePromise ??= import('./edge.ts')
       .then(async ({ startEdge }) => {
-        const edge = await startEdge(this.#service, this.#options, this.#persistedQueryChannel);
+        const edge = await startEdge(this.#service, this.#persistedQueryChannel);
         this.#loadedEdge = edge;
         return edge;
       })

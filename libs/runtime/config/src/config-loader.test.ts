@@ -109,7 +109,6 @@ test('defaults apply when nothing is given', async () => {
     host: '127.0.0.1',
     isolatedNetwork: 'false',
     openAccess: 'false',
-    graphqlStrictInputs: 'false',
     httpPort: 8080,
     grpcPort: 9090,
     keepAliveTime: 60_000,

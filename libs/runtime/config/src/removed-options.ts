@@ -18,6 +18,11 @@ export const REMOVED_OPTIONS: readonly RemovedOption[] = [
     version: '0.7.0',
     now: 'Rate limits count watches and all bytes of a write for every caller.',
   },
+  {
+    key: 'graphql_strict_inputs',
+    version: '0.7.0',
+    now: 'GraphQL always refuses a mutation whose guard or bound has no value.',
+  },
 ];
 
 /** `name` is a flag, a variable or a path in the file. Throws `StartError` if it is that of a removed option. */

@@ -40,12 +40,6 @@ export const listenerOptions = {
     hostNames,
     'Public names under which requests without credentials are served, comma-separated. `*.example.com` allows subdomains. Addresses, single labels, the names in the TLS certificate, and those under `.localhost`, `.internal`, `.svc` and `.cluster.local` need no entry.',
   ),
-  graphqlStrictInputs: row(
-    'graphql_strict_inputs',
-    oneOf(['true', 'false']),
-    'false',
-    'With `true`, GraphQL refuses a mutation that would get a warning, such as one with a condition whose variable has no value.',
-  ),
   trustedProxies: optionalRow(
     'trusted_proxies',
     networks,

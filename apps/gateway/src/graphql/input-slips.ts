@@ -1,0 +1,109 @@
+/**
+ * Refuses a mutation whose input is valid GraphQL but would write more than was meant: a guard or
+ * bound without a value, or JSON that was passed as a string.
+ *
+ * GraphQL removes an input member whose variable is unset before a resolver sees it. So this file
+ * reads the input from the document's syntax tree, where such a member is present but undefined.
+ *
+ * Null means "not given", because some clients send it for every member that is not set. It is
+ * refused only if it leaves `conditions` empty, an operation without its operand, or a delete
+ * without a lower bound.
+ */
+import { refuse } from '@kvstore/contract';
+import { valueFromASTUntyped } from 'graphql';
+import type { PreparedOperation } from './execution/execute.ts';
+import type { JsonInput } from './resolvers/json-scalar.ts';
+
+type Input = Readonly<Record<string, unknown>>;
+
+/** The members that restrict a write, in whichever input they occur. */
+const GUARDS = ['conditions', 'compare', 'ifVersion', 'prefix', 'start', 'end', 'from', 'to'];
+/** A comparison has its operand in one of these members. */
+const OPERANDS = ['number', 'text', 'json', 'value'];
+const LOWER_BOUNDS = ['prefix', 'start', 'from'];
+/** The input members that hold lists of writes or comparisons. */
+const LIST_MEMBERS = ['operations', 'compare', 'success', 'failure', 'entries'];
+/**
+ * Detects a value that was passed through `JSON.stringify` by mistake: a JSON string whose content
+ * starts like an object, or like a list of objects or strings.
+ */
+const STRINGIFIED = /^"[[{](?: |\\n)*(?:\\"|\{)/;
+const PASS_OBJECT = 'Pass the object itself, without JSON.stringify.';
+
+/** Throws `FailureException` for the first slip in any field, so that no field of the document runs. */
+export function refuseSlips({ plan: { root }, variables }: PreparedOperation): void {
+  if (root.kind !== 'object') return;
+  for (const { name, info } of root.fields) {
+    const argument = info.fieldNodes[0]?.arguments?.find((each) => each.name.value === 'input');
+    const input = (argument && valueFromASTUntyped(argument.value, variables)) ?? {};
+    const [slip] = slipsOfMutation(info.fieldName, input as Input);
+    if (slip !== undefined) refuse(`Nothing was written. In ${name}, ${slip}`);
+  }
+}
+
+function* slipsOfMutation(mutation: string, input: Input): Generator<string> {
+  // For a mutation with a single write, the input itself is that write.
+  yield* slipsOfItem(input, 'input');
+  if (mutation === 'deleteRange' || mutation === 'seriesDelete') yield* slipsOfRange(input);
+  for (const name of LIST_MEMBERS) {
+    if (isMissing(input[name])) continue;
+    // GraphQL accepts a single item in place of a list.
+    for (const [at, item] of [input[name]].flat().entries()) {
+      yield* slipsOfItem((item ?? {}) as Input, `input.${name}[${at}]`);
+    }
+  }
+}
+
+function* slipsOfRange(input: Input): Generator<string> {
+  for (const name of ['prefix', 'start', 'end']) {
+    if (input[name] === '')
+      yield `input.${name} is empty, so it would not limit the delete. Give it a value, or leave it out.`;
+  }
+  const named = LOWER_BOUNDS.find((name) => name in input);
+  if (named !== undefined && LOWER_BOUNDS.every((name) => isMissing(input[name])))
+    yield `input.${named} is null, so the delete has no lower bound. Give it a value, or leave it out.`;
+}
+
+/** Checks one write or comparison. */
+function* slipsOfItem(item: Input, place: string): Generator<string> {
+  const { conditions, type, by, target, json, patch } = item;
+  yield* unsetVariables(item, GUARDS, place);
+  if (!isMissing(conditions)) yield* slipsOfConditions(conditions as Input, `${place}.conditions`);
+  if (type === 'ADD' && isMissing(by)) yield `${place}.by has no value. Give the amount to add.`;
+  if (target !== undefined) {
+    yield* unsetVariables(item, ['op', ...OPERANDS], place);
+    if (OPERANDS.every((name) => isMissing(item[name])))
+      yield `${place} has nothing to compare with. Give number, text, json or value.`;
+  }
+  if (jsonTextOf(patch).startsWith('"'))
+    yield `${place}.patch is a string, which would replace the whole value. ${PASS_OBJECT} To store a string, use put.`;
+  if (STRINGIFIED.test(jsonTextOf(json)))
+    yield `${place}.json is a string that holds JSON. ${PASS_OBJECT} For JSON text, use text instead of json.`;
+}
+
+function* slipsOfConditions(conditions: Input, place: string): Generator<string> {
+  yield* unsetVariables(conditions, Object.keys(conditions), place);
+  if (Object.values(conditions).every(isMissing))
+    yield `${place} is an empty condition. Give a member a value, or leave conditions out for an unconditional write.`;
+}
+
+function* unsetVariables(input: Input, names: readonly string[], place: string): Generator<string> {
+  for (const name of names) {
+    if (name in input && input[name] === undefined)
+      yield `the variable of ${place}.${name} is not set. Set it, or leave ${name} out.`;
+  }
+}
+
+function isMissing(value: unknown): boolean {
+  return value === undefined || value === null;
+}
+
+/**
+ * The JSON text of a string, or of a variable of the type `JSON`, which arrives as a `JsonInput`.
+ * Empty for anything else.
+ */
+function jsonTextOf(value: unknown): string {
+  if (typeof value === 'string') return JSON.stringify(value);
+  const { jsonText } = (value ?? {}) as Partial<JsonInput>;
+  return typeof jsonText === 'string' ? jsonText : '';
+}
