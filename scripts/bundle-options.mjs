@@ -87,21 +87,24 @@ export const bundleOptions = (root) => [
     },
     // The console is one file, so it has no chunk for the client's `transact`, `queue`, `once` and `elect`, and cannot call them.
     external: ['*/on-demand.ts'],
-    plugins: [WITHOUT_VIEWS],
+    plugins: [WITHOUT_UNUSED_CALLS],
     target: 'es2023',
     minify: true,
   },
 ];
 
 /**
- * The console opens no view, but a bundler cannot drop the unused method of a class.
+ * The console uses no views or collections, but a bundler cannot drop the unused method of a class.
  * @type {import('esbuild').Plugin}
  */
-const WITHOUT_VIEWS = {
-  name: 'without-views',
+const WITHOUT_UNUSED_CALLS = {
+  name: 'without-unused-calls',
   setup(build) {
     build.onLoad({ filter: /[\\/]view[\\/]watch-view\.ts$/ }, () => ({
       contents: `export function watchView() { throw new Error('the console has no views'); }`,
+    }));
+    build.onLoad({ filter: /[\\/]collections[\\/]collection\.ts$/ }, () => ({
+      contents: `export class Collection { constructor() { throw new Error('the console has no collections'); } }`,
     }));
   },
 };
