@@ -1,5 +1,6 @@
 """They need a node: KVSTORE_REST is its address."""
 
+import inspect
 import multiprocessing
 import os
 import ssl
@@ -239,6 +240,21 @@ class Client(unittest.TestCase):
                 self.kv.put(b'b', value)
         self.assertIsNone(self.kv.get('b'))
 
+    def test_a_misspelled_option_of_a_write_is_refused(self):
+        kv, change = self.kv, self.kv.transaction()
+        for write, *arguments in (
+            *((each, 'a', 1) for each in (kv.put, kv.increment, change.put, change.increment)),
+            *((each, 'a') for each in (kv.delete, kv.delete_range, kv.lock, change.delete)),
+            (kv.put_many, {'a': 1}),
+            (kv.patch, 'a', {}),
+            (kv.update, 'a', str),
+            (kv.lease, 10),
+        ):
+            for name in inspect.signature(write).parameters:
+                with self.assertRaisesRegex(TypeError, f'{name}x'):
+                    write(*arguments, **{f'{name}x': 1})
+        self.assertEqual(kv.count(), 0)
+
     def test_an_argument_that_would_be_misread_is_refused(self):
         for cause, call in (
             ('a prefix must be a str', lambda: list(self.kv.list(None))),
@@ -254,6 +270,9 @@ class Client(unittest.TestCase):
             ('content_type', lambda: self.kv.put('a', 1, content_type='')),
             ('lease must be', lambda: self.kv.put('a', 1, lease=0)),
             ('end is empty', lambda: self.kv.delete_range('a', end='')),
+            ('start is empty', lambda: self.kv.delete_range('a', start='')),
+            ('prefix is empty', lambda: self.kv.delete_range('', end='b')),
+            ('a prefix must be a str', lambda: self.kv.delete_range(None, end='b')),
             ('prefix', lambda: self.kv.delete_range()),
             ('prefix', lambda: self.kv.watch('a', start='b')),
             ('reverse', lambda: self.kv.list(reverse='no')),

@@ -8,6 +8,13 @@ from typing import Any, Iterable, Mapping, Optional
 from ._errors import invalid
 
 
+class _NoPrefix(str):
+    """The default of a prefix, which can be told apart from an empty one that was passed."""
+
+
+NO_PREFIX = _NoPrefix()
+
+
 def check_text(what: str, value: Any) -> str:
     if not isinstance(value, str):
         raise invalid(f'{what} must be a str, not {type(value).__name__}')
@@ -55,3 +62,10 @@ def check_range(prefix: str, start: Optional[str], end: Optional[str]) -> dict[s
         raise invalid('end is empty, and no key comes before that: leave it out for a range without an end')
     bounds = {name: check_text(name, key) for name, key in (('start', start), ('end', end)) if key is not None}
     return {name: key for name, key in {'prefix': check_text('a prefix', prefix), **bounds}.items() if key}
+
+
+def check_deleted_range(prefix: str, start: Optional[str], end: Optional[str]) -> dict[str, str]:
+    for name, key in (('prefix', prefix), ('start', start)):
+        if key == '' and key is not NO_PREFIX:
+            raise invalid(f'{name} is empty, so it would not limit the delete: give it a value, or leave it out')
+    return check_range(prefix, start, end)

@@ -14,7 +14,7 @@ from ._api import Api, escape
 from ._backoff import backoff
 from ._batch import ITEMS_MAX, run_batch
 from ._bulk_write import BulkWrite, batches
-from ._checks import check_count, check_keys, check_range, check_text
+from ._checks import NO_PREFIX, check_count, check_deleted_range, check_keys, check_range, check_text
 from ._counter import Counter
 from ._entry import SMALL_MAX, Entry, encode_value, kept_format, put_fields, value_fields
 from ._errors import KvError, invalid
@@ -212,9 +212,9 @@ class KvClient:
         write = BulkWrite(self._api)
         return [each['existed'] for batch in batches(check_keys('delete', keys)) for each in write.batch('delete', batch)]
 
-    def delete_range(self, prefix: str = '', *, start: Optional[str] = None, end: Optional[str] = None) -> int:
+    def delete_range(self, prefix: str = NO_PREFIX, *, start: Optional[str] = None, end: Optional[str] = None) -> int:
         """How many keys there were. It needs a prefix or a bound. More than 1,000 keys are deleted in several steps."""
-        return int(self._api.call('DELETE', '/keys', check_range(prefix, start, end))['deleted'])
+        return int(self._api.call('DELETE', '/keys', check_deleted_range(prefix, start, end))['deleted'])
 
     def increment(self, key: str, by: int = 1, *, ttl: Optional[int] = None) -> int:
         """Adds to an integer, which a missing key has as 0, and returns the sum. A new key is text: see `counter`.

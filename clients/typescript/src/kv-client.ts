@@ -37,6 +37,7 @@ import type { WatchedKeys } from './live/watch/watched-keys.ts';
 import { checkName, checkOptions, invalid, type Rules } from './model/checks.ts';
 import type { Duration } from './model/duration.ts';
 import type { Entry } from './model/entry.ts';
+import type { Checked } from './model/guards.ts';
 import {
   type CallOptions,
   callOptionsOf,
@@ -48,7 +49,7 @@ import {
 } from './model/options.ts';
 import type { Page, PageOptions } from './model/page.ts';
 import type { ByteSource } from './model/parts.ts';
-import type { KeyRange } from './model/range.ts';
+import type { KeyRange, Range } from './model/range.ts';
 import type { Written } from './model/written.ts';
 import { addIndex, type IndexOptions, type ReadyIndex } from './queries/add-index.ts';
 import {
@@ -165,6 +166,11 @@ export class KvClient implements AsyncDisposable {
   }
 
   /** `value` may be a string, bytes, or anything that JSON can hold. */
+  put<Given extends Checked<PutOptions, Given> = PutOptions>(
+    key: string,
+    value: unknown,
+    options?: Given,
+  ): Promise<Written>;
   put(key: string, value: unknown, options: PutOptions = {}): Promise<Written> {
     return put(this.#context, key, value, options);
   }
@@ -173,16 +179,30 @@ export class KvClient implements AsyncDisposable {
    * Writes the content of a stream or a file. The source is read to its end first, so that the
    * write can be retried. The content fits in memory, because a value has at most 16 MiB.
    */
+  putStream<Given extends Checked<PutOptions, Given> = PutOptions>(
+    key: string,
+    source: ByteSource,
+    options?: Given,
+  ): Promise<Written>;
   putStream(key: string, source: ByteSource, options: PutOptions = {}): Promise<Written> {
     return putStream(this.#context, key, source, options);
   }
 
   /** Changes members of a JSON value atomically: objects are merged, and `null` removes a member. The key must exist. */
+  patch<Given extends Checked<PatchOptions, Given> = PatchOptions>(
+    key: string,
+    patch: unknown,
+    options?: Given,
+  ): Promise<Written>;
   patch(key: string, patch: unknown, options: PatchOptions = {}): Promise<Written> {
     return patchKey(this.#context, key, patch, options);
   }
 
   /** Returns whether the key existed. */
+  delete<Given extends Checked<DeleteOptions, Given> = DeleteOptions>(
+    key: string,
+    options?: Given,
+  ): Promise<boolean>;
   delete(key: string, options: DeleteOptions = {}): Promise<boolean> {
     return deleteKey(this.#context, key, options);
   }
@@ -324,7 +344,10 @@ export class KvClient implements AsyncDisposable {
   }
 
   /** Returns the number of deleted keys. More than 1,000 keys are removed in several steps. */
-  deleteRange(range: KeyRange, options: CallOptions = {}): Promise<number> {
+  deleteRange<Given extends Checked<Range, Given> = Range>(
+    range: string | Given,
+    options: CallOptions = {},
+  ): Promise<number> {
     return deleteRange(this.#context, range, options);
   }
 

@@ -68,7 +68,7 @@ test.each<[string, () => Promise<unknown>]>([
   ['remove the expiry', () => kv.expire('k', 0)],
   ['whole seconds', () => kv.lease(1.5)],
   ['ifRevision must be an integer', () => kv.put('k', '', { ifRevision: NaN })],
-  ['ifRevision must be an integer', () => kv.delete('k', { ifRevision: any(null) })],
+  ['ifRevision is null', () => kv.delete('k', { ifRevision: any(null) })],
   ['ifExists must be true or false', () => kv.put('k', '', { ifExists: any('false') })],
   ['contradicts ifExists', () => kv.put('k', '', { ifRevision: 0, ifExists: true })],
   ['idempotencyKey is empty', () => kv.put('k', '', { idempotencyKey: '' })],
@@ -138,15 +138,13 @@ test.each<[string, () => unknown]>([
   expect(call).toThrow(refusal(cause) as Error);
 });
 
-test('toJSON, class instances, undefined members and extra options are accepted', async () => {
+test('toJSON, class instances and undefined members are accepted', async () => {
   class Point {
     x = 1;
     move = (): number => this.x++;
   }
   const value = { at: new Date(0), point: new Point(), none: undefined, bytes: Buffer.of(1) };
-  const warn = jest.spyOn(console, 'warn').mockReturnValue();
-  const options = any({ ttl: undefined, color: 'red', limit: 'x' });
-  await kv.put('k', value, options).finally(() => warn.mockRestore());
+  await kv.put('k', value);
   expect(sent[0]?.body).toBe(JSON.stringify(value));
 });
 

@@ -30,6 +30,7 @@ export function testConflicts(store: Store): void {
       await using lease = await kv.lease('1h');
       const entries = Array.from({ length: LEASE_KEYS_MAX }, (_, i) => ({
         key: `full/${i}`,
+        value: '',
         lease: lease.id,
       }));
       await kv.call('BatchPut', { entries });

@@ -119,7 +119,10 @@ export function testSequences(store: Store): void {
     const { kv } = recordingClient(store);
     const deletion = { key: 'k', delete: true };
     await expect(kv.call('BatchPut', { entries: [deletion] })).rejects.toThrow('set in_order');
-    const entries = [{ key: 'k' }, { ...deletion, if_version: 0 }];
+    const entries = [
+      { key: 'k', value: '' },
+      { ...deletion, if_version: 0 },
+    ];
     await expect(kv.call('BatchPut', { entries, in_order: true })).rejects.toThrow('only a key');
     const read = kv.call('BatchGet', { keys: ['k'], snapshot: true, revision: 1 });
     await expect(read).rejects.toThrow('not both');

@@ -3,7 +3,14 @@
  * one key take effect in that order, whenever they are awaited.
  */
 import { crc32 } from 'node:zlib';
-import { type Entry, type KvClient, type PutOptions, type StandardSchema } from '@kvstore/client';
+import {
+  type Entry,
+  type KvClient,
+  type CallOptions,
+  type DeleteOptions,
+  type PutOptions,
+  type StandardSchema,
+} from '@kvstore/client';
 import type { Random } from '@kvstore/std';
 
 export interface Call {
@@ -231,7 +238,7 @@ export class RandomCalls {
     return Buffer.alloc(size, `bytes ${this.#count++}`);
   }
 
-  #options(): PutOptions {
+  #options(): CallOptions {
     const { signal } = new AbortController();
     return this.#pick<PutOptions>([{}, {}, {}, { timeout: '5m' }, { retry: true }, { signal }]);
   }
@@ -247,9 +254,9 @@ export class RandomCalls {
     return { ...tags, ...this.#pick<PutOptions>([{}, {}, {}, { lease: this.#lease }, ...ttls]) };
   }
 
-  #conditions(before: Stored | undefined): PutOptions {
+  #conditions(before: Stored | undefined): DeleteOptions {
     if (this.#random.below(3) > 0) return {};
-    return this.#pick<PutOptions>([
+    return this.#pick<DeleteOptions>([
       { ifExists: true },
       { ifRevision: 0 },
       { ifVersion: (before?.version ?? 0) + this.#random.below(2) },

@@ -74,10 +74,11 @@ export function testKeys(session: Session): void {
     });
   });
 
-  test('JSON is written, patched and hinted at, and a put without a value warns', async () => {
+  test('JSON is written, patched and hinted at, and a put without a value is refused', async () => {
     expect(kvstore('put untyped false').notices).toMatch(/hint: untyped .* --json/);
     const put = (more: string) => kvstore(`txn {"operations":[{"type":"put","key":"doc"${more}}]}`);
-    expect(put('')).toMatchObject({ code: 0, notices: expect.stringContaining('empties the key') });
+    expect(put('')).toMatchObject({ code: 2, notices: expect.stringContaining('"value": ""') });
+    expect(put(',"value":""')).toMatchObject({ code: 0 });
     expect(put(',"json":{"id":9007199254740993}')).toMatchObject({ code: 0, notices: '' });
     expect(kvstore('patch doc {"a":1} --if-version 1').code).toBe(3);
     expect(kvstore('patch doc {"price":1.10} --if-version 2').code).toBe(0);

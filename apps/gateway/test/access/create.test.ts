@@ -74,7 +74,7 @@ test.each<[string, (kv: KvClient) => Promise<unknown>]>([
   ['delete and create', (kv) => kv.atomic().delete(FIRST).set('inbox/none', 'x').commit()],
   [
     'put after a failure',
-    (kv) => kv.call('Transaction', { failure: [{ type: 'put', key: FIRST }] }),
+    (kv) => kv.call('Transaction', { failure: [{ type: 'put', key: FIRST, value: '' }] }),
   ],
 ])('a creator cannot %s, and learns no value', async (_, call) => {
   const error = (await call(store.as({})).catch((thrown: unknown) => thrown)) as KvError;
@@ -85,7 +85,9 @@ test.each<[string, (kv: KvClient) => Promise<unknown>]>([
 
 test('a lease that another permission allows cannot end a created key', async () => {
   const { lease } = await ann.call('LeaseGrant', { ttl_seconds: 60 });
-  await expect(ann.call('Put', { key: 'inbox/none', lease: lease! })).rejects.toMatchObject({
+  await expect(
+    ann.call('Put', { key: 'inbox/none', value: '', lease: lease! }),
+  ).rejects.toMatchObject({
     ...DENIED,
     message: expect.stringContaining('kvstore:create allows only') as string,
   });
@@ -137,6 +139,7 @@ test('a transaction that its checks make too large is refused', async () => {
   const success = Array.from({ length: 250 }, (_, n) => ({
     type: 'put' as const,
     key: `inbox/long/${n}`.padEnd(1_000, 'x'),
+    value: '',
   }));
   await expect(ann.call('Transaction', { success })).rejects.toMatchObject({
     code: 'VALUE_TOO_LARGE',

@@ -161,14 +161,15 @@ test.each([
   expect((await stored()).status).toBe(404);
 });
 
-test.each(['"json":1,"value":""', '"json":1,"encoding":"base64"', '"keep_ttl":true,"lease":1'])(
-  'a batch with %s writes nothing',
-  async (fields) => {
-    const body = `{"entries":[{"key":"k","json":1},{"key":"b",${fields}}]}`;
-    expect(await post('/api/v1/batch/put', body)).toContain('INVALID_ARGUMENT');
-    expect((await stored()).status).toBe(404);
-  },
-);
+test.each([
+  '"json":1,"value":""',
+  '"json":1,"encoding":"base64"',
+  '"json":1,"keep_ttl":true,"lease":1',
+])('a batch with %s writes nothing', async (fields) => {
+  const body = `{"entries":[{"key":"k","json":1},{"key":"b",${fields}}]}`;
+  expect(await post('/api/v1/batch/put', body)).toContain('INVALID_ARGUMENT');
+  expect((await stored()).status).toBe(404);
+});
 
 test('a put keeps the time to live if it asks to', async () => {
   const first = await put('json: 1, ttlSeconds: 60');

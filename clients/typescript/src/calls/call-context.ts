@@ -12,6 +12,7 @@ import {
   type RequestOf,
 } from '../http/operation-call.ts';
 import { checkOptions } from '../model/checks.ts';
+import { checkGuards } from '../model/guards.ts';
 import { Entry, type JsonEntry } from '../model/entry.ts';
 import { CALL_RULES, type CallOptions, callOptionsOf, type ReadOptions } from '../model/options.ts';
 import { attributeToCall } from './call-errors.ts';
@@ -146,6 +147,7 @@ export class CallContext {
   #prepare<Name extends OperationName>(name: Name, request: RequestOf<Name>, options: CallOptions) {
     checkOptions(options, CALL_RULES);
     const call = buildHttpCall(name, request, { namespace: this.namespace });
+    if (call.isWrite) checkGuards(name, request);
     const given = callOptionsOf(options);
     return (credentials = this.credentials, callOptions = given) =>
       this.pipeline.transport.run(call, credentials, callOptions, (answer, followsUnknown) =>

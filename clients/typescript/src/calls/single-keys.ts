@@ -220,6 +220,8 @@ export function buildPutItem(
               ...fields,
               ...idempotency,
               ...(conditions && { conditions }),
+              // The body is set below, without another copy of the value.
+              value: '',
             };
             return { ...buildHttpCall('Put', request, { keepsTtl }), body: bytesOf(encoded) };
           },

@@ -15,6 +15,7 @@ import { Watch, type WatchOptions } from '../live/watch/watch.ts';
 import type { OneKey, WatchedKeys } from '../live/watch/watched-keys.ts';
 import { checkFunction, checkObject, checkOptions, checkText } from '../model/checks.ts';
 import type { Entry } from '../model/entry.ts';
+import type { Checked } from '../model/guards.ts';
 import {
   type CallOptions,
   type DeleteOptions,
@@ -78,6 +79,11 @@ export class Collection<Schema extends StandardSchema> {
     return entry && this.#toTypedEntry(entry);
   }
 
+  put<Given extends Checked<PutOptions, Given> = PutOptions>(
+    key: string,
+    value: InputOf<Schema>,
+    options?: Given,
+  ): Promise<Written>;
   async put(key: string, value: InputOf<Schema>, options: PutOptions = {}): Promise<Written> {
     const fullKey = this.#fullKeyOf(key);
     checkOptions(options, PUT_RULES);
@@ -89,6 +95,11 @@ export class Collection<Schema extends StandardSchema> {
   }
 
   /** Like `KvClient.patch`, but reads the key first, and refuses a result that does not fit the schema. */
+  patch<Given extends Checked<Omit<PatchOptions, 'idempotencyKey'>, Given> = CallOptions>(
+    key: string,
+    patch: MergePatch<InputOf<Schema>>,
+    options?: Given,
+  ): Promise<Written>;
   async patch(
     key: string,
     patch: MergePatch<InputOf<Schema>>,
@@ -100,7 +111,10 @@ export class Collection<Schema extends StandardSchema> {
     return this.#writes.patch(fullKey, patch, options, check);
   }
 
-  async delete(key: string, options?: DeleteOptions): Promise<boolean> {
+  async delete<Given extends Checked<DeleteOptions, Given> = DeleteOptions>(
+    key: string,
+    options?: Given,
+  ): Promise<boolean> {
     return this.#kv.delete(this.#fullKeyOf(key), options);
   }
 

@@ -1,6 +1,12 @@
 /** One run of the function of `kv.transact`: its reads, its buffered writes and its commit. */
 import type { Compare, TransactionOperation } from '../gen/operations.ts';
-import { type ContentOptions, type Held, holdingComparison, putOperation } from '../keys/atomic.ts';
+import {
+  checkNoOptions,
+  type ContentOptions,
+  type Held,
+  holdingComparison,
+  putOperation,
+} from '../keys/atomic.ts';
 import { checkName, describeValue, invalid } from '../model/checks.ts';
 import { Entry } from '../model/entry.ts';
 import { KvError } from '../model/errors.ts';
@@ -77,8 +83,9 @@ export class BufferedTransaction implements Transaction {
     this.write({ ...put, keep_ttl, ...(ttl_seconds && { ttl_seconds }), ...(lease && { lease }) });
   }
 
-  delete(key: string): void {
+  delete(key: string, options?: unknown): void {
     this.#checkOpen();
+    checkNoOptions(options);
     checkName(key, 'the key');
     this.write({ type: 'delete', key });
   }

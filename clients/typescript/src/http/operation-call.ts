@@ -213,7 +213,7 @@ function scalarText(value: unknown, field: string): string {
 }
 
 function valueBytesIn(fields: Fields): Uint8Array {
-  checkText(fields['value'] ?? '', 'value');
+  checkText(fields['value'], 'value');
   checkEncoding(fields['encoding'] ?? 'utf8', 'encoding');
   try {
     return fromJsonBytes(fields);

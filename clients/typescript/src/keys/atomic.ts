@@ -26,7 +26,6 @@ import {
 } from '../model/options.ts';
 import { asKvError } from '../model/partial-writes.ts';
 import { encodeValue, jsonBytesOf } from '../model/value.ts';
-import { warnOnce } from '../runtime/warnings.ts';
 
 /** The options of a put in a transaction. */
 export type ContentOptions = Pick<PutOptions, keyof SetOptions>;
@@ -150,8 +149,10 @@ export class Atomic {
     return this.set(key, value, options);
   }
 
-  delete(key: string): this {
+  delete(key: string): this;
+  delete(key: string, options?: unknown): this {
     checkName(key, 'the key');
+    checkNoOptions(options);
     this.#operations.push({ type: 'delete', key });
     return this;
   }
@@ -268,7 +269,15 @@ export function checkNoArgument(argument: unknown): void {
   if (typeof argument === 'function')
     throw invalid('atomic() and transaction() take no function: use kv.transact(async (tx) => …)');
   if (argument !== undefined)
-    warnOnce('an argument of atomic() or transaction() has no effect: pass options to commit()');
+    throw invalid('atomic() and transaction() take no argument: pass options to commit()');
+}
+
+/** A delete in a transaction takes no options. The index that `forEach` passes is not one. */
+export function checkNoOptions(options: unknown): void {
+  if (typeof options === 'object')
+    throw invalid(
+      'the delete of a transaction takes only a key: for a condition, use check() or tx.get()',
+    );
 }
 
 export function putOperation(

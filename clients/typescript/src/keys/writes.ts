@@ -13,6 +13,7 @@ import {
 import { SequencedWrite } from '../calls/write-sequences.ts';
 import { checkName, checkOptions, invalid, rule } from '../model/checks.ts';
 import { type Duration, wholeSeconds } from '../model/duration.ts';
+import { checkGuards } from '../model/guards.ts';
 import {
   type CallOptions,
   callOptionsOf,
@@ -96,7 +97,10 @@ export async function deleteRange(
   options: CallOptions,
 ): Promise<number> {
   checkOptions(options, PLAIN_WRITE_RULES);
-  return (await context.call('DeleteRange', rangeOf(range), callOptionsOf(options))).deleted ?? 0;
+  const request = rangeOf(range);
+  // `rangeOf` has dropped the bounds that are undefined.
+  if (typeof range !== 'string') checkGuards('DeleteRange', range);
+  return (await context.call('DeleteRange', request, callOptionsOf(options))).deleted ?? 0;
 }
 
 export function increment(

@@ -3,14 +3,16 @@
  * checked before it is batched, so a bad argument fails that call alone. Limits that the store may
  * change are left to the store.
  */
-import { remedyFor, warnOnce } from '../runtime/warnings.ts';
 import { KvError } from './errors.ts';
+import { remedyFor } from './remedies.ts';
 
 /** Throws `INVALID_ARGUMENT`. `name` identifies the argument or option in the message. */
 export interface Rule {
   (value: unknown, name: string): void;
   /** Whether the rule rejects every value. Messages never suggest such an option. */
   readonly isUnsupported?: boolean;
+  /** Whether the rule also checks a member that is named but undefined. */
+  readonly isGuard?: boolean;
 }
 
 export type Rules = Readonly<Record<string, Rule>>;
@@ -101,32 +103,20 @@ export const checkPrintable = rule(
   (value) => typeof value === 'string' && /^[\x20-\x7e]*$/.test(value),
 );
 
-/** Undefined members count as absent. Members without a rule are ignored, with a warning. */
 export function checkOptions(options: unknown, rules: Rules): void {
-  checkObject(options, 'options');
-  for (const name in options as object) {
-    const value = (options as Readonly<Record<string, unknown>>)[name];
-    if (value === undefined) continue;
-    if (Object.hasOwn(rules, name)) rules[name]?.(value, name);
-    else warnOfUnknown(name, rules);
-  }
+  checkMembers(options, 'options', rules);
 }
 
-function warnOfUnknown(name: string, rules: Rules): void {
-  const known = Object.keys(rules).filter((option) => rules[option]?.isUnsupported !== true);
-  warnOnce(`the option ${describeValue(name)} has no effect: ${remedyFor(name, known)}`);
-}
-
-/**
- * Like `checkOptions`, but rejects unknown members. Used where a misspelled member would change
- * which keys are affected.
- */
-export function checkMembers(value: unknown, name: string, rules: Rules): void {
-  checkObject(value, name);
-  const members = value as Readonly<Record<string, unknown>>;
-  for (const member of Object.keys(members)) {
-    if (Object.hasOwn(rules, member) || members[member] === undefined) continue;
-    throw invalid(`${name} has no member ${member}: it has ${Object.keys(rules).join(', ')}`);
+/** Rejects a member without a rule. An undefined member counts as absent, unless it is a guard. */
+export function checkMembers(members: unknown, name: string, rules: Rules): void {
+  checkObject(members, name);
+  for (const member in members as object) {
+    const value = (members as Readonly<Record<string, unknown>>)[member];
+    const check = Object.hasOwn(rules, member) ? rules[member] : undefined;
+    if (check === undefined) {
+      const known = Object.keys(rules).filter((each) => rules[each]?.isUnsupported !== true);
+      throw invalid(`${name} has no member ${member}: ${remedyFor(member, known)}`);
+    }
+    if (value !== undefined || check.isGuard === true) check(value, member);
   }
-  checkOptions(value, rules);
 }

@@ -14,6 +14,7 @@ import {
   unsupported,
 } from './checks.ts';
 import { checkDuration, checkTimeout, type Duration } from './duration.ts';
+import { guard } from './guards.ts';
 
 /** Options that every call accepts. */
 export interface CallOptions {
@@ -134,9 +135,9 @@ export const LIST_RULES: Rules = {
 
 export const WRITE_RULES: Rules = {
   ...CALL_RULES,
-  ifRevision: checkCount,
-  ifVersion: checkCount,
-  ifExists: checkBoolean,
+  ifRevision: guard(checkCount, 'pass entry?.revision ?? 0'),
+  ifVersion: guard(checkCount, 'pass entry?.version ?? 0'),
+  ifExists: guard(checkBoolean),
   idempotencyKey: (value, name) => {
     checkName(value, name);
     checkPrintable(value, name);
@@ -163,7 +164,7 @@ export const PUT_RULES: Rules = {
 };
 
 function noConditions(remedy: string): Rules {
-  const refuse = unsupported(remedy);
+  const refuse = Object.assign(unsupported(remedy), { isGuard: true });
   return { ifRevision: refuse, ifVersion: refuse, ifExists: refuse };
 }
 
@@ -172,11 +173,9 @@ export const UPDATE_RULES: Rules = {
   ...noConditions('check the entry in the update function instead'),
 };
 
-export const SET_RULES: Rules = {
-  ...CONTENT_RULES,
-  ttl: checkTtlOrKeep,
-  ...noConditions('use atomic().check()'),
-};
+const NO_CONDITIONS = noConditions('use atomic().check()');
+
+export const SET_RULES: Rules = { ...CONTENT_RULES, ttl: checkTtlOrKeep, ...NO_CONDITIONS };
 
 /**
  * The rules for the remaining writes, which take only the general call options. Unsupported options
@@ -185,7 +184,7 @@ export const SET_RULES: Rules = {
  */
 export const PLAIN_WRITE_RULES: Rules = {
   ...CALL_RULES,
-  ...noConditions('use atomic().check()'),
+  ...NO_CONDITIONS,
   idempotencyKey: unsupported('use call() with the field idempotency_key'),
   ttl: unsupported('use expire(key, ttl)'),
 };

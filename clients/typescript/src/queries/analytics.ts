@@ -3,7 +3,7 @@
  * pages read the same revision.
  */
 import type { OperationName, ReplyOf, RequestOf } from '../http/operation-call.ts';
-import { checkCount, checkMembers, checkText, type Rules } from '../model/checks.ts';
+import { checkCount, checkOptions, checkText, type Rules } from '../model/checks.ts';
 import { CALL_RULES, type CallOptions } from '../model/options.ts';
 
 /** The part of the client that this module needs. */
@@ -77,7 +77,7 @@ const GROUPS_DEFAULT = 100;
 
 export async function usageOf(kv: Caller, prefix: string, options: UsageOptions): Promise<Usage> {
   checkText(prefix, 'the prefix');
-  checkMembers(options, 'options', { ...SCAN_RULES, delimiter: checkText, limit: checkCount });
+  checkOptions(options, { ...SCAN_RULES, delimiter: checkText, limit: checkCount });
   // In a request, 0 stands for the default limit, and for the current revision.
   const { delimiter = '/', limit = 0, revision = 0, ...callOptions } = options;
   const request = { prefix, delimiter, limit, revision, paged: true };
@@ -103,7 +103,7 @@ export async function aggregateOf(
   options: AggregateOptions,
 ): Promise<Aggregate> {
   checkText(prefix, 'the prefix');
-  checkMembers(options, 'options', { ...SCAN_RULES, field: checkText, groupBy: checkText });
+  checkOptions(options, { ...SCAN_RULES, field: checkText, groupBy: checkText });
   const { field = '', groupBy = '', revision: requestedRevision = 0, ...callOptions } = options;
   const request = { prefix, field, group_by: groupBy, revision: requestedRevision, paged: true };
   // Keyed by the JSON text of each group's value, which is how the store reports it.

@@ -8,6 +8,7 @@ import {
   checkBoolean,
   checkCount,
   checkMembers,
+  checkOptions,
   checkName,
   checkPrintable,
   checkText,
@@ -18,6 +19,7 @@ import {
 } from '../model/checks.ts';
 import { checkDuration, type Duration, millisecondsOf, wholeSeconds } from '../model/duration.ts';
 import { lacksField } from '../model/earlier-release.ts';
+import { type Checked, checkGuards } from '../model/guards.ts';
 import { CALL_RULES, type CallOptions } from '../model/options.ts';
 import { warnOnce } from '../runtime/warnings.ts';
 import { type Caller, replyPages } from './analytics.ts';
@@ -114,7 +116,7 @@ export class Series {
     options: AppendOptions = {},
   ): Promise<{ readonly revision: number }> {
     checkArray(samples, 'samples');
-    checkMembers(options, 'options', APPEND_RULES);
+    checkOptions(options, APPEND_RULES);
     const { retention = 0, idempotencyKey = '', ...callOptions } = options;
     const request = {
       name: this.name,
@@ -167,7 +169,7 @@ export class Series {
   }
 
   async *#read(kv: Caller, options: SeriesReadOptions): AsyncGenerator<Sample, void> {
-    checkMembers(options, 'options', READ_RULES);
+    checkOptions(options, READ_RULES);
     const {
       from,
       to,
@@ -208,7 +210,7 @@ export class Series {
   async latest(
     options: Omit<SeriesReadOptions, 'reverse' | 'limit'> = {},
   ): Promise<Sample | undefined> {
-    checkMembers(options, 'options', LATEST_RULES);
+    checkOptions(options, LATEST_RULES);
     const { value } = await this.read({ ...options, reverse: true, limit: 1 }).next();
     return value ?? undefined;
   }
@@ -218,12 +220,13 @@ export class Series {
    * number of samples that a read would have shown, because it also counts those that later appends
    * had replaced.
    */
-  async deleteRange(
-    range: TimeRange,
+  async deleteRange<Given extends Checked<TimeRange, Given> = TimeRange>(
+    range: Given,
     options: CallOptions = {},
   ): Promise<{ readonly deleted: number; readonly revision: number }> {
     checkMembers(range, 'the range', RANGE_RULES);
-    checkMembers(options, 'options', CALL_RULES);
+    checkGuards('SeriesDelete', range);
+    checkOptions(options, CALL_RULES);
     const { from, to } = range;
     const request = {
       name: this.name,

@@ -50,7 +50,7 @@ export class ExpiryWaves {
   async #writeBacklog(ttlSeconds: number): Promise<void> {
     const writes = numberedKeys(`${ttlSeconds}/`, TRANSACTIONS_PER_SECOND).map((name) => {
       const success = numberedKeys(`${name}/`, Limits.transactionOperationsMax).map(
-        (key) => ({ type: 'put', key, ttl_seconds: ttlSeconds }) as const,
+        (key) => ({ type: 'put', key, value: '', ttl_seconds: ttlSeconds }) as const,
       );
       return this.#admin.call('Transaction', { ...BACKLOG, success });
     });

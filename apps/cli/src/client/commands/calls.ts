@@ -4,7 +4,6 @@ import { CommandError } from '../../command-error.ts';
 import { nearestName } from '@kvstore/std';
 import { decodeJson, FieldError, type MessageSchema, operationOf, streamOf } from '@kvstore/api';
 import type { KvClient, WatchOptions } from '@kvstore/client';
-import { notice } from '../../terminal.ts';
 import {
   type ClientCommand,
   API_OPERATIONS,
@@ -26,7 +25,6 @@ const txn: ClientCommand = {
     const request = await readObject(given.words[0] ?? '', 'the transaction');
     checkRequest('Transaction', request, given);
     const reply = await withOmittedValues(kv, await kv.call('Transaction', request));
-    warnOfEmptyPuts(request);
     await output.printDocument({ ...reply });
     if (reply.succeeded !== true) process.exitCode = ExitCode.unmet;
   },
@@ -44,12 +42,8 @@ const call: ClientCommand = {
     const name = operationNamed(typedName);
     const request = await readObject(text, 'the request');
     checkRequest(name, request, given);
-    // `Watch` streams events, and is handled after this block. Every other operation has one reply.
-    if (name !== 'Watch') {
-      const reply = await kv.call(name, request);
-      if (name === 'Transaction' || name === 'BatchPut') warnOfEmptyPuts(request);
-      return output.printJson(reply);
-    }
+    // `Watch` streams events, and is handled below. Every other operation has one reply.
+    if (name !== 'Watch') return output.printJson(await kv.call(name, request));
     for await (const event of openWatch(kv, request)) {
       const { type, revision } = event;
       const entry = event.type === 'put' ? event.entry.toJSON() : { key: event.key };
@@ -87,29 +81,6 @@ function openWatch(kv: KvClient, request: WatchFields) {
     omitLarge: true,
     ...(fromRevision !== undefined && { fromRevision }),
   });
-}
-
-/**
- * Warns of each put without a value, which is valid but rarely intended. The casts are safe,
- * because the store has already accepted the request.
- */
-function warnOfEmptyPuts(request: object): void {
-  // The lists of operations may be at the top of the request, or nested in its `transaction` field.
-  // The `entries` of a `BatchPut` have no `type`, and are puts unless they have `delete`.
-  const lists = {
-    ...request,
-    ...(request as { readonly transaction?: object }).transaction,
-  } as Readonly<Record<string, readonly { readonly type?: string; readonly key: string }[]>>;
-  const items = ['entries', 'operations', 'success', 'failure'].flatMap(
-    (name) => lists[name] ?? [],
-  );
-  for (const item of items) {
-    const isPut = (item.type ?? 'put').toLowerCase() === 'put';
-    if (!isPut || 'value' in item || 'json' in item || 'delete' in item) continue;
-    notice(
-      `warning: the put of ${item.key} has neither "value" nor "json", which empties the key. If that is intended, write "value": ""`,
-    );
-  }
 }
 
 /**

@@ -11,11 +11,13 @@ import {
   type FieldSchema,
   type MessageSchema,
   numberRange,
+  operationOf,
   type Route,
 } from '@kvstore/api';
 import { failure, FailureException } from '@kvstore/contract';
 import { parseDuration } from '@kvstore/options';
 import type { ParameterTable, Query } from '../query.ts';
+import { checkBounds } from './missing-values.ts';
 import { takesValueForm } from './value-form.ts';
 
 /**
@@ -54,6 +56,7 @@ export function queryFields(request: MessageSchema, route: Route): QueryFields {
     rule === 'list' ? 'repeated' : 'single',
   ]);
   const hasConditions = !isWholeMessageInBody && fields.some(({ name }) => name === 'conditions');
+  const isRangeDelete = request === operationOf('DeleteRange').request;
   return {
     table: {
       ...(Object.fromEntries(tableEntries) as ParameterTable),
@@ -62,6 +65,7 @@ export function queryFields(request: MessageSchema, route: Route): QueryFields {
       timeout: 'single',
     },
     read: (query) => {
+      if (isRangeDelete) checkBounds(query);
       for (const [name, { rule, type }] of parameters) {
         if (rule === 'required' && query.get(name) === undefined) refuseMissing(name, type);
       }

@@ -29,6 +29,7 @@ import { integerOf, timeoutOf } from '../parameters.ts';
 import { parseQuery, type Query } from '../query.ts';
 import { parseKeyTarget, queryOf } from '../request-target.ts';
 import { leaseBody } from './lease-body.ts';
+import { checkOperands, type WriteLists } from './missing-values.ts';
 import { patchIn } from './patch-body.ts';
 import { pathFields, queryFields } from './query-fields.ts';
 import { readJson } from './read-json.ts';
@@ -229,5 +230,8 @@ function bufferedBody(exchange: HotExchange): Uint8Array {
 function decodeBody(body: Uint8Array, schema: MessageSchema, presetFields: MessageFields): unknown {
   const names = Object.keys(presetFields);
   const parsed = normalizeBody(schema, readJson(body));
-  return decodeJson(schema, parsed, names.length === 0 ? undefined : new Set(names));
+  const message = decodeJson(schema, parsed, names.length === 0 ? undefined : new Set(names));
+  if (schema === operationOf('Transaction').request || schema === operationOf('BatchPut').request)
+    checkOperands(parsed as WriteLists);
+  return message;
 }

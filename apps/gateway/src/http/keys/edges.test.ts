@@ -193,7 +193,7 @@ test('a transaction takes the hot edge, unless a page of another origin has sent
     gateway.request('/api/v1/transaction', {
       method: 'POST',
       headers,
-      body: '{"operations":[{"type":"put","key":"a"}]}',
+      body: '{"operations":[{"type":"put","key":"a","value":""}]}',
     });
   try {
     expect((await post({ 'sec-fetch-site': 'cross-site' })).status).toBe(403);

@@ -8,6 +8,7 @@ import {
 } from '../case.ts';
 
 const NOW = '2026-01-02T03:04:05.678Z';
+const empty = (key: string): Fields => ({ key, value: '' });
 const many = <T>(count: number, item: (i: number) => T): T[] =>
   Array.from({ length: count }, (_, i) => item(i));
 
@@ -21,7 +22,7 @@ export const batchPut: OperationCases = {
         ask: {
           entries: [
             { key: 'b', value: 'é', tags: { team: 'x' }, ttl_seconds: 60 },
-            { key: 'a', if_version: 7 },
+            { key: 'a', value: '', if_version: 7 },
             { key: '', value: 'x' },
             { key: 'a', value: 'y', if_version: 1 },
           ],
@@ -64,8 +65,8 @@ export const batchPut: OperationCases = {
       {
         ask: {
           entries: [
-            { key: 'a', lease: FIRST_LEASE },
-            { key: 'b', lease: 1 },
+            { key: 'a', value: '', lease: FIRST_LEASE },
+            { key: 'b', value: '', lease: 1 },
             { key: 'c', value: 'x', lease: FIRST_LEASE, ttl_seconds: 5 },
           ],
         },
@@ -83,8 +84,8 @@ export const batchPut: OperationCases = {
         ask: {
           entries: [
             { key: 'k'.repeat(1_024), value: 'x'.repeat(320 * 1_024) },
-            { key: 'é'.repeat(512) },
-            { key: 'k'.repeat(1_025) },
+            empty('é'.repeat(512)),
+            empty('k'.repeat(1_025)),
             { key: 'a', value: 'x'.repeat(320 * 1_024 + 1) },
             { key: 'b', value: 'v', ttl_seconds: 36_500 * 86_400 },
             { key: 'c', value: 'v', ttl_seconds: 36_500 * 86_400 + 1 },
@@ -105,24 +106,24 @@ export const batchPut: OperationCases = {
     ],
     'a retry repeats none of them': [
       {
-        ask: { entries: [{ key: 'a' }, { key: 'b' }], idempotency_key: 'x' },
+        ask: { entries: [empty('a'), empty('b')], idempotency_key: 'x' },
         reply: { revision: 2 },
       },
       {
-        ask: { entries: [{ key: 'a' }, { key: 'b' }], idempotency_key: 'x' },
+        ask: { entries: [empty('a'), empty('b')], idempotency_key: 'x' },
         reply: { revision: 2 },
       },
-      { ask: { entries: [{ key: 'a' }], idempotency_key: 'é' }, reply: 'INVALID_ARGUMENT' },
+      { ask: { entries: [empty('a')], idempotency_key: 'é' }, reply: 'INVALID_ARGUMENT' },
     ],
     'one to a thousand': [
       {
-        ask: { entries: many(1_001, (i) => ({ key: `k${i}` })) },
+        ask: { entries: many(1_001, (i) => empty(`k${i}`)) },
         reply: 'INVALID_ARGUMENT',
         says: /has 1001 items: it must have 1 to 1000/,
       },
-      { ask: { entries: many(1_000, (i) => ({ key: `k${i}` })) }, reply: { revision: 1_000 } },
+      { ask: { entries: many(1_000, (i) => empty(`k${i}`)) }, reply: { revision: 1_000 } },
       { ask: { entries: [] }, reply: 'INVALID_ARGUMENT' },
-      { ask: { entries: [{ key: 'a' }], namespace: 'A' }, reply: 'INVALID_ARGUMENT' },
+      { ask: { entries: [empty('a')], namespace: 'A' }, reply: 'INVALID_ARGUMENT' },
     ],
   },
 };

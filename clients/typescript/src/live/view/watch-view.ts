@@ -2,7 +2,7 @@
  * Creates the live views of `KvClient` and of collections. Each view is fed by a watch that
  * delivers the existing entries first, and then their changes.
  */
-import { checkBoolean, checkMembers, type Rules } from '../../model/checks.ts';
+import { checkBoolean, checkOptions, type Rules } from '../../model/checks.ts';
 import type { Entry } from '../../model/entry.ts';
 import { KvError } from '../../model/errors.ts';
 import { checkedEq } from '../../queries/match.ts';
@@ -35,7 +35,7 @@ export function watchView<Value>(
   options: ViewOptions,
   openWatch: (options: WatchOptions) => Watch<Value>,
 ): View<Entry<Value>> {
-  checkMembers(options, 'options', RULES);
+  checkOptions(options, RULES);
   // `checkedEq` throws on an explicit `eq: undefined`. Otherwise `{ eq: user.id }` would show
   // everyone's entries when `id` is missing.
   const query = { ...options, ...('eq' in options && { eq: checkedEq(options.eq, 'eq') }) };

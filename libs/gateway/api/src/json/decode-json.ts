@@ -112,14 +112,20 @@ function unknownFieldText(name: string, known: readonly FieldSchema[], path: str
   return `has no field ${JSON.stringify(path + name.slice(0, 64))}; ${hint}`;
 }
 
-/** Decodes one field. Only an optional field accepts null, which leaves it unset. */
+/**
+ * Decodes one field. Only an optional field accepts null, which leaves it unset. A condition
+ * (`if_…`) does not, because the write would then be unconditional.
+ */
 function decodeField(
   field: FieldSchema,
   value: unknown,
   path: string,
   encoding: Encoding,
 ): unknown {
-  if (value === null && field.rule === 'optional') return undefined;
+  if (value === null && field.rule === 'optional') {
+    if (!field.name.startsWith('if_')) return undefined;
+    refuse(`has null in ${path}: give the condition a value, or leave it out`);
+  }
   if (field.rule === 'map') return decodeMap(value, path);
   if (field.rule !== 'list') return decodeItem(field.type, value, path, encoding);
   if (!Array.isArray(value)) return refuse(`needs ${path}, a list`);

@@ -76,7 +76,8 @@ export function conditionsOf(message: Conditions | undefined): readonly Conditio
       revisions: checkedRevisions(excludedRevisions, 'mod_revision_not_in'),
     });
   }
-  return conditions;
+  if (conditions.length > 0) return conditions;
+  return refuseField('conditions is empty: set one, or leave it out for an unconditional write');
 }
 
 export function consistencyOf(
