@@ -45,7 +45,7 @@ export class HorizonGate implements Watch {
     this.#underlying = openUnderlying({
       open: (revision) => this.#onOpen(revision),
       deliver: (watched) => this.#deliver(watched),
-      end: (why, delivered) => this.#end(why, delivered),
+      end: (why, delivered) => this.#onEnd(why, delivered),
     });
   }
 
@@ -110,9 +110,16 @@ export class HorizonGate implements Watch {
     this.#hasDeclined = false;
   }
 
-  #end(why: Failure, delivered = this.delivered): void {
+  #end(why: Failure): void {
     if (this.#isClosed) return;
-    this.close();
+    const { delivered } = this;
+    this.#underlying.close();
+    this.#onEnd(why, delivered);
+  }
+
+  #onEnd(why: Failure, delivered: Revision | undefined): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.#sink.end(why, this.#isOpen ? delivered : undefined);
   }
 }
