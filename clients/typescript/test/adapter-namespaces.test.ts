@@ -31,7 +31,7 @@ describe.each<[string, (client: KvClient, options?: { namespace: string }) => un
   });
 
   test("refuses to leave its client's namespace, and names both remedies", () => {
-    expect(() => read(tenant)).toThrow('{ namespace: "tenant-b" }');
+    expect(() => read(tenant)).toThrow('{ namespace: "tenant-b-');
     expect(() => read(tenant)).toThrow(`client.namespace("${own}")`);
     expect(() => read(tenant, { namespace: 'shop' })).toThrow('client.namespace("shop")');
     expect(used).toEqual([]);

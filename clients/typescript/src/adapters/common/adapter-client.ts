@@ -32,9 +32,10 @@ export function adapterClient(
   const namespace = chosen ?? defaultNamespace;
   if (kv.namespaceName === 'default' || kv.namespaceName === namespace)
     return kv.namespace(namespace);
-  const [ofClient, ofAdapter] = [kv.namespaceName, namespace].map(describeValue);
+  const names = [kv.namespaceName, namespace, `${kv.namespaceName}-${defaultNamespace}`];
+  const [ofClient, ofAdapter, separate] = names.map(describeValue);
   throw invalid(
-    `the client has the namespace ${ofClient}, but the adapter has ${ofAdapter}: set the option { namespace: ${ofClient} } ` +
-      `to use the client's, or pass client.namespace(${ofAdapter}) to keep the keys that the adapter has stored there`,
+    `the client has the namespace ${ofClient}, but the adapter has ${ofAdapter}. An adapter may clear its whole namespace, so give it a new one: ` +
+      `pass client.namespace(${separate}) and the option { namespace: ${separate} }. To keep the keys that it has stored, pass client.namespace(${ofAdapter})`,
   );
 }
