@@ -48,6 +48,8 @@ test('a gateway that has lost its token serves nobody, and status, readiness, lo
   await restart({ KVSTORE_AUTH_TOKEN_FILE: null });
   await untilAnswers(503, '/readyz');
   await untilAnswers(503);
+  const waited = await cluster.command('wait', '--timeout', '1');
+  expect(waited.output).toContain(CLOSED);
   const closedFirst = new KvClient([cluster.http[1]!, cluster.http[0]!], { token: TOKEN });
   await closedFirst.put('greeting', 'hello', { timeout: '60s' }).finally(() => closedFirst.close());
   const name = cluster.file.gateways[1]?.name;

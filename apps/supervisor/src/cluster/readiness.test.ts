@@ -64,7 +64,7 @@ test('a gateway that is removed meanwhile is not waited for', async () => {
   const gateways = await Promise.all([...there].map(silentGateway));
   const { signal } = new AbortController();
   const ready = readiness.untilReady(gateways, (name) => there.has(name), signal);
-  await eventually('it is looked at', () => readiness.notReadyReasons.length === 2);
+  expect(readiness.notReadyReasons).toEqual(['gateway-1, gateway-2: does not answer']);
   there.clear();
   await ready;
   expect(readiness.notReadyReasons).toEqual([]);

@@ -13,9 +13,12 @@ export class Readiness {
   /** The reason for each gateway that is not ready. Empty when all are ready. */
   readonly #notReadyReasons = new Map<string, string>();
 
-  /** The last reason given by each gateway that is not ready. */
+  /** The last reasons of the gateways that are not ready, each with the gateways that gave it. */
   get notReadyReasons(): readonly string[] {
-    return [...this.#notReadyReasons].map(([name, why]) => `${name}: ${why}`);
+    const namesByReason = new Map<string, string[]>();
+    for (const [name, why] of this.#notReadyReasons)
+      namesByReason.set(why, [...(namesByReason.get(why) ?? []), name]);
+    return [...namesByReason].map(([why, names]) => `${names.join(', ')}: ${why}`);
   }
 
   /** Resolves when all gateways have been ready, or no longer exist; rejects when aborted. */
@@ -54,11 +57,11 @@ export async function fetchNotReadyReason(gateway: GatewayTarget): Promise<strin
   });
   if (answer === undefined) return 'does not answer';
   const { status, body } = answer;
-  return status === 200 ? undefined : (detail(body) ?? `/readyz answers ${status}`);
+  return status === 200 ? undefined : (problemDetail(body) ?? `/readyz answers ${status}`);
 }
 
 /** The `detail` of a problem document. */
-function detail(body: string): string | undefined {
+export function problemDetail(body: string): string | undefined {
   try {
     const { detail } = JSON.parse(body) as { readonly detail?: unknown };
     return typeof detail === 'string' ? detail : undefined;

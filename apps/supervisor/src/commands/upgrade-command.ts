@@ -181,6 +181,6 @@ async function requireReady(commands: UpgradeCommands, consequence: string): Pro
   const missing = await commands.untilReady({ names: checkableProcesses(commands), timeoutMs });
   if (missing.length === 0) return;
   throw new CommandError(
-    `the cluster is not ready, so ${consequence}: ${missing.join('; ')}. Fix that, then run the command again`,
+    `the cluster is not ready, so ${consequence}: ${missing.join('; ').replace(/\.$/, '')}. Fix that, then run the command again`,
   );
 }

@@ -24,7 +24,7 @@ import { CREDENTIALS_HINT } from './admin-client.ts';
 import { App, type ClusterState, type ProcessEntry } from '../files/cluster-file.ts';
 import { CommandError } from '../command-error.ts';
 import { askGateway } from './gateway-request.ts';
-import { fetchNotReadyReason } from '../cluster/readiness.ts';
+import { fetchNotReadyReason, problemDetail } from '../cluster/readiness.ts';
 
 export type WaitOutcome =
   | { readonly kind: 'ready' }
@@ -164,6 +164,8 @@ async function fetchGroupStatus({ gateways }: ClusterState): Promise<StatusResul
     if (answer?.status === 401 || answer?.status === 403) {
       const why = `${REFUSAL_PREFIX} (HTTP ${answer.status}): ${CREDENTIALS_HINT}`;
       failed = { kind: 'refused', why };
+    } else if (answer?.status === 503 && failed.kind === 'unanswered') {
+      failed = { kind: 'unanswered', why: problemDetail(answer.body) ?? failed.why };
     }
   }
   return failed;
