@@ -10,7 +10,7 @@ const TOKEN = 'the-token-of-this-store';
 const PASSWORD = 'a-password-of-ann';
 const AS_OWNER = { authorization: `Bearer ${TOKEN}` };
 const AS_ANN = { authorization: `Basic ${btoa(`ann:${PASSWORD}`)}` };
-const NEEDS_CREDENTIALS = /this store needs credentials.*auth_token_file.*--open-access true/;
+const NEEDS_CREDENTIALS = /this store needs credentials.*auth_token_file.*KVSTORE_OPEN_ACCESS=true/;
 
 const directory = directoryForEachTest();
 let withToken: readonly string[];
@@ -73,7 +73,7 @@ test('stored users count as credentials, also on all interfaces', async () => {
 
 test('a node on all interfaces needs credentials or isolated_network', async () => {
   const exposed = ['--host', '0.0.0.0'];
-  const remedy = /whoever reaches 0\.0\.0\.0.*auth_token_file.*--isolated-network true/;
+  const remedy = /whoever reaches 0\.0\.0\.0.*auth_token_file.*KVSTORE_ISOLATED_NETWORK=true/;
   await expectRefused(optionsOf([...exposed, '--open-access', 'true']), remedy);
   expect(await during(optionsOf([...exposed, '--isolated-network', 'true']), statusOfRead)).toBe(
     404,

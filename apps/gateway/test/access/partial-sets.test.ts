@@ -45,6 +45,11 @@ async function storedUser(name: string) {
   return (await kv.call('UserList', {})).users?.find(({ username }) => username === name);
 }
 
+test('the reply says whether the user is new', async () => {
+  const set = () => kv.call('UserSet', { username: 'twice', ...LIMITED });
+  expect([(await set()).created, (await set()).created]).toEqual([true, false]);
+});
+
 test('a new password keeps the roles and limits of a user', async () => {
   const user = { ...LIMITED, auth_method: 'password' };
   const [first, second] = [{ password: 'first password' }, { password: 'second password' }];

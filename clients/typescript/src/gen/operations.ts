@@ -2891,6 +2891,8 @@ export interface UserSetResponse {
   readonly access_revision?: number;
   /** The user after the change. */
   readonly user?: User;
+  /** Whether the user is new. */
+  readonly created?: boolean;
 }
 
 export interface UserDeleteRequest {

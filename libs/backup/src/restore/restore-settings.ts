@@ -65,7 +65,7 @@ export async function expectProtected(
   throw new BackupError(
     'REFUSED',
     'the keys of this backup needed credentials, and this store serves everybody',
-    'Start it with auth_token_file, or create users. To give these keys to everybody, start it with --open-access true.',
+    'Start it with auth_token_file, or create users. To give these keys to everybody, start it with KVSTORE_OPEN_ACCESS=true.',
   );
 }
 

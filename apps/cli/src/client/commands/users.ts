@@ -108,10 +108,16 @@ const setUser: ClientCommand = {
       ...(file !== undefined && { password: await readPassword(file) }),
     };
     const { user, ...reply } = await kv.call('UserSet', request).catch(explainOlderGateway);
-    const namespaces = user?.namespaces?.length ? user.namespaces : ['*'];
-    await output.printDocument({ ...withoutUnset(user), namespaces, ...reply });
+    await output.printDocument({ ...withoutUnset(user), ...shownNamespaces(user), ...reply });
   },
 };
+
+/** An empty list means all namespaces, and would be misread as none. */
+function shownNamespaces({
+  namespaces = [],
+}: { readonly namespaces?: readonly string[] } = {}): Row {
+  return { namespaces: namespaces.length > 0 ? namespaces : ['*'] };
+}
 
 /** A limit of 0 is no limit, and would be misread. */
 function withoutUnset(fields: object = {}): Row {
@@ -158,7 +164,7 @@ const listUsers: ClientCommand = {
   operations: ['UserList'],
   async run({ kv, output }) {
     const { users = [] } = await kv.call('UserList', {});
-    await output.printRows(users.map((user): Row => ({ ...user })));
+    await output.printRows(users.map((user): Row => ({ ...user, ...shownNamespaces(user) })));
   },
 };
 

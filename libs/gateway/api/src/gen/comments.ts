@@ -789,6 +789,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "UserSetRequest.clear": "The fields to remove: \"roles\", \"namespace_prefix\", \"namespaces\", \"requests_per_second\", \"bytes_per_second\", \"watches\". In JSON, null, 0 or an empty value does the same. Without its namespaces, a user with a key prefix is restricted to \"default\".",
     "UserSetRequest.if_exists": "If false, the user must be new. If true, it must exist. Otherwise the call fails with CONDITION_FAILED. Default: no check.",
     "UserSetResponse.user": "The user after the change.",
+    "UserSetResponse.created": "Whether the user is new.",
     "UserDeleteResponse.warnings": "A hint if a person of this name can now log in through a group mapping.",
     "AuditAnchor": "A checkpoint of an audit chain. A chain holds the records that one run of one gateway sent to one destination.",
     "AuditAnchor.destination": "The audit destination: `file`, `syslog` or `webhook`. Further destinations of the same type also have a number.",

@@ -2968,6 +2968,8 @@ export interface UserSetResponse {
   readonly access_revision: number;
   /** The user after the change. */
   readonly user: User | undefined;
+  /** Whether the user is new. */
+  readonly created: boolean;
 }
 
 export interface UserDeleteRequest {

@@ -1584,6 +1584,7 @@ const UserSetRequest = message('UserSetRequest', [
 const UserSetResponse = message('UserSetResponse', [
   ['access_revision', 1, 'uint64', 'one'],
   ['user', 2, User, 'optional'],
+  ['created', 3, 'bool', 'one'],
 ]);
 const UserDeleteRequest = message('UserDeleteRequest', [
   ['username', 1, 'text', 'required'],

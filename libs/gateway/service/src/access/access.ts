@@ -54,6 +54,7 @@ export class Access implements AccessView {
   #rules = NO_RULES;
   #isBlank = true;
   #areRulesKnown = false;
+  readonly #initialRulesTried = Promise.withResolvers<void>();
   #protection: ProtectionSettings | undefined;
   #closure: Closure | undefined;
   readonly #initialRules: AccessDocument | undefined;
@@ -107,6 +108,11 @@ export class Access implements AccessView {
   attachClient(client: RulesClient): void {
     this.#client = client;
     if (this.#initialRules !== undefined) this.#storeInitial().catch(crash);
+  }
+
+  /** Resolves once the initial rules are stored or not needed, or the store has refused them. */
+  async waitForInitialRules(): Promise<void> {
+    if (this.#initialRules !== undefined) await this.#initialRulesTried.promise;
   }
 
   /**
@@ -198,6 +204,7 @@ export class Access implements AccessView {
     const backoff = new Backoff(SEED_BACKOFF);
     while (this.#isBlank && !this.#stopped) {
       const { revision, document } = this.#rules;
+      const wasReachable = this.#areRulesKnown;
       if (await this.#tryReplace(document)) {
         const message = 'initialized the store with the roles and users from the configuration';
         this.#log.event('info', message, {});
@@ -205,9 +212,11 @@ export class Access implements AccessView {
           this.#log.event('warn', warning, {});
         }
       } else if (this.revision === revision) {
-        await pause(this.#areRulesKnown ? backoff.nextMs() : PAUSE_MS);
+        if (wasReachable) this.#initialRulesTried.resolve();
+        await pause(wasReachable ? backoff.nextMs() : PAUSE_MS);
       }
     }
+    this.#initialRulesTried.resolve();
   }
 
   /**

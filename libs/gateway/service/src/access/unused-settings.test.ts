@@ -17,3 +17,11 @@ test('configured roles and users are reported if they are missing or different i
     expect.stringContaining('the users ["bob"] of the configuration'),
   ]);
 });
+
+test('a configured prefix that holds in fewer namespaces than the stored one names its remedy', () => {
+  const ann = { username: 'ann', roles: [], auth_method: 'jwt', namespace_prefix: 'a/' } as const;
+  const configured = { roles: [], users: [{ ...ann, namespaces: ['default'] }] };
+  expect(unusedSettingWarnings({ roles: [], users: [ann] }, configured, ALL_LOGINS)).toContainEqual(
+    expect.stringContaining('add namespaces: ["*"]'),
+  );
+});

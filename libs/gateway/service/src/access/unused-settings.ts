@@ -36,6 +36,16 @@ export function unusedSettingWarnings(
       `the ${kind}s ${JSON.stringify(names)} of the configuration differ from the store and are ignored, because only a new store reads them: use \`kvstore ${kind} set\`, or update the configuration`,
     );
   }
+  const narrowed = configured.users.filter(
+    ({ username, namespaces }) =>
+      namespaces !== undefined && users.has(username) && !users.get(username)?.namespaces?.length,
+  );
+  if (narrowed.length > 0) {
+    const names = JSON.stringify(narrowed.map(({ username }) => username));
+    warnings.push(
+      `the users ${names} may use all namespaces in the store, but not by the configuration, where a namespace_prefix alone holds in "default": add namespaces: ["*"] there, or use \`kvstore user set --in-namespace\``,
+    );
+  }
   for (const [option, optionBindings] of Object.entries(bindings)) {
     const missing = rolesOf(optionBindings).filter((role) => !roles.has(role));
     if (missing.length === 0) continue;

@@ -29,9 +29,9 @@ export interface Closure {
 
 const MARKED = closure(
   'this store needs credentials, and this gateway is configured without any',
-  'Set auth_token_file (a new token works, too), or the tls.client_auth or group_roles that the store had. To let everybody in, start once with --open-access true (KVSTORE_OPEN_ACCESS=true).',
+  'Set auth_token_file (a new token works, too), or the tls.client_auth or group_roles that the store had. To let everybody in, start once with KVSTORE_OPEN_ACCESS=true.',
 );
-const EXPOSED_REMEDY = `Set auth_token_file, as ${manualPage('operate/security')} shows. If only trusted clients can reach the ports, set --isolated-network true (KVSTORE_ISOLATED_NETWORK=true) instead.`;
+const EXPOSED_REMEDY = `Set auth_token_file, as ${manualPage('operate/security')} shows. If only trusted clients can reach the ports, set KVSTORE_ISOLATED_NETWORK=true instead.`;
 
 /** Throws `StartError`. */
 export function protectionSettings(

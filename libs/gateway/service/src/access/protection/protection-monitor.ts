@@ -56,7 +56,9 @@ export class ProtectionMonitor {
   async #checkFirst(): Promise<void> {
     const { hasCredentials, hasOpenAccess } = this.#settings;
     await this.#access.waitUntilRulesKnown();
+    await this.#access.waitForInitialRules();
     if (hasCredentials || hasOpenAccess) await this.#startWriting(hasCredentials);
+    if (hasOpenAccess) this.#warnOfOpenAccess();
     this.#hasChecked = true;
     this.#access.onChange(() => {
       if (hasCredentials) this.#startWriting(true).catch(crash);
@@ -90,8 +92,14 @@ export class ProtectionMonitor {
     if (isAsWanted()) return true;
     if (!(await this.#access.writeMark(isMarked))) return isAsWanted();
     if (isMarked) this.#log.event('info', 'the store needs credentials from now on', {});
-    else this.#log.event('warn', 'open_access has removed the protection of the store', {});
     return isAsWanted() || !isMarked;
+  }
+
+  #warnOfOpenAccess(): void {
+    const message = this.#access.rules.hasUsers
+      ? 'open_access does not open a store that has users: delete them with `kvstore user delete`'
+      : 'open_access lets everybody in: later starts do not need the option';
+    this.#log.event('warn', message, {});
   }
 
   #report(): void {

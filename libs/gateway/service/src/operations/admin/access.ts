@@ -93,6 +93,7 @@ export const accessHandlers = {
     const { username, if_exists } = request;
     const change = await userChangeOf(request);
     let user: User | undefined;
+    let created = false;
     const result = await editRulesAndGetRevision(context, ({ users, ...rest }) => {
       const before = users.find((each) => each.username === username);
       const refusal =
@@ -100,10 +101,11 @@ export const accessHandlers = {
         (before && checkUserChange(before, change));
       if (refusal !== undefined) return refusal;
       user = changedUser(before, change);
+      created = before === undefined;
       return { ...rest, users: [...users.filter((each) => each !== before), user] };
     });
     if (isFailure(result)) return result;
-    return { ...result, user: user && { ...UNRESTRICTED, ...withoutPasswordHash(user) } };
+    return { ...result, created, user: user && { ...UNRESTRICTED, ...withoutPasswordHash(user) } };
   },
   UserDelete: async ({ username }, context) => {
     const result = await editRules(context, (document) => {
