@@ -203,6 +203,8 @@ describe.each(KINDS)('from the %s', (kind, make) => {
           program: [join(project, 'node_modules/.bin/kvstore'), 'start'],
           env: {
             PATH,
+            // The store remembers that it needs credentials, and the other tests have none.
+            KVSTORE_DATA_DIR: join(directory, 'protected'),
             KVSTORE_TLS_CERT_FILE: certFile,
             KVSTORE_TLS_KEY_FILE: keyFile,
             KVSTORE_TLS_CA_FILE: authority.caFile,

@@ -64,8 +64,7 @@ export class ProtectionMonitor {
       if (hasCredentials) this.#startWriting(true).catch(crash);
       this.#report();
     });
-    // A process that exits because of `expectServing` says why itself.
-    setImmediate(() => this.#report());
+    this.#report();
   }
 
   /** Resolves after the first attempt. Further attempts run in the background. */
