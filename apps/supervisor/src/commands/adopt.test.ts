@@ -37,7 +37,8 @@ function standalone(identity: object = IDENTITY): void {
 
 function expectAdopted(node = 'node-1', number = 1): void {
   expect(existsSync(join(dataDir, 'standalone'))).toBe(false);
-  expect(readdirSync(join(dataDir, node))).toEqual(['consensus', 'storage']);
+  const parts = readdirSync(join(dataDir, node)).filter((name) => name !== '.gitignore');
+  expect(parts).toEqual(['consensus', 'storage']);
   expect(readFileSync(join(dataDir, node, 'consensus/g0/log'), 'utf8')).toBe('entries');
   for (const part of ['consensus', 'storage']) {
     const identity = readFileSync(join(dataDir, node, part, 'identity.json'), 'utf8');
