@@ -112,6 +112,7 @@ export async function openGateway(
   });
   if (isMainThread && config.auditEnabled === 'false' && config.auditDestinations !== undefined)
     log.event('warn', 'audit.enabled is false: nothing is recorded in audit.destinations');
+  access.readThrough(client);
   const auditModule = isAuditEnabled(config) ? await import('./open-audit.ts') : undefined;
   const audit =
     auditModule &&

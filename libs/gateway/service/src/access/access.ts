@@ -103,10 +103,16 @@ export class Access implements AccessView {
 
   /**
    * Sets the client through which the rules are read. It cannot be a constructor parameter, because
-   * the client is built with this object as its `AccessView`.
+   * the client is built with this object as its `AccessView`. Call it before the client's first
+   * request, whose answer waits for the rules.
    */
-  attachClient(client: RulesClient): void {
+  readThrough(client: RulesClient): void {
     this.#client = client;
+  }
+
+  /** Like `readThrough`, and begins to store the initial rules. */
+  attachClient(client: RulesClient): void {
+    this.readThrough(client);
     if (this.#initialRules !== undefined) this.#storeInitial().catch(crash);
   }
 
