@@ -39,9 +39,7 @@ test('no name of a release is gone or has changed', () => {
   const now = new Set([...referenceNames(), ...commandNames(), ...clientNames()]);
   const released = readFileSync(RELEASED, 'utf8').trim().split('\n');
   const isRemoved = (line: string) =>
-    REMOVED_OPTIONS.some(({ key, yamlPath = key }) =>
-      line.startsWith(`configuration ${yamlPath} `),
-    );
+    REMOVED_OPTIONS.some(({ key }) => line.startsWith(`configuration ${key} `));
   expect(released.filter((line) => !now.has(line) && !isRemoved(line))).toEqual([]);
   if (process.env['RELEASED'] === '1') writeFileSync(RELEASED, `${[...now].join('\n')}\n`);
 });

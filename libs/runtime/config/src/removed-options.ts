@@ -5,8 +5,6 @@ import { flagOf, variableOf } from './config-table.ts';
 export interface RemovedOption {
   /** The flat name, from which the flag and the variable are derived. */
   readonly key: string;
-  /** The path in the file, if the option was in a section. */
-  readonly yamlPath?: string;
   readonly version: string;
   /** What the store does now, as a sentence. */
   readonly now: string;
@@ -28,7 +26,7 @@ export const REMOVED_OPTIONS: readonly RemovedOption[] = [
 /** `name` is a flag, a variable or a path in the file. Throws `StartError` if it is that of a removed option. */
 export function refuseRemovedOption(name: string, origin = name): void {
   const removed = REMOVED_OPTIONS.find((option) =>
-    [flagOf(option), variableOf(option), option.yamlPath ?? option.key].includes(name),
+    [flagOf(option), variableOf(option), option.key].includes(name),
   );
   if (removed === undefined) return;
   throw new StartError(
