@@ -40,8 +40,9 @@
  *   30. Quotas for each folder below a prefix. Commit 5aa8b6ef.
  *   31. A restore and a mirror's full copy keep the revision in which each key was created.
  *       Commit b06a07b4.
+ *   32. An `add` operation stores its sum as JSON.
  */
-export const FEATURE_LEVEL = 31;
+export const FEATURE_LEVEL = 32;
 
 /** The lowest level at which an operator can hold a store (`feature_level_limit`): that of 0.4.0. */
 export const LEVEL_LIMIT_MIN = 26;
@@ -56,6 +57,7 @@ export const LEVEL_FEATURES = {
   29: 'indexes with create_revision',
   30: 'quotas for each folder',
   31: 'restores and mirrors that keep create_revision',
+  32: 'counters that are JSON',
 } satisfies Record<number, string> & Record<typeof FEATURE_LEVEL, string>;
 
 export const NESTED_TRANSACTIONS_LEVEL = 17;
@@ -73,6 +75,7 @@ export const WORK_LIMIT_LEVEL = 25;
 export const RESTORED_METADATA_LEVEL = 26;
 export const LIVE_SCANS_LEVEL = 27;
 export const KEPT_CREATION_LEVEL = 31;
+export const JSON_COUNTERS_LEVEL = 32;
 
 /** The level of the first release, which cannot open data of a higher level. */
 export const FIRST_RELEASE_LEVEL = 1;
