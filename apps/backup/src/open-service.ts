@@ -29,7 +29,7 @@ import {
   unusableTarget,
   withRestored,
 } from '@kvstore/backup';
-import type { ClusterClient, GetRequest } from '@kvstore/cluster-client';
+import { type ClusterClient, type GetRequest, reportWork } from '@kvstore/cluster-client';
 import {
   clusterTagOf,
   type FrameCodec,
@@ -44,6 +44,7 @@ import type { KvLogger } from '@kvstore/lifecycle/logs';
 import type { EntryArchive } from '@kvstore/replica';
 import { type Clock, type NodeId, type Random, roughDuration, type Timers } from '@kvstore/std';
 import type { BackupSettings } from './backup-settings.ts';
+import { restoreWork } from './backup-work.ts';
 import { logBackupNotice } from './backup-logging.ts';
 
 export interface ServiceContext {
@@ -118,7 +119,7 @@ export async function openService(
   const latestAnnouncement = (): ClusterFeed['announcement'] => feed.announcement;
   const { pulls, storages } = feed;
   // Backups are scheduled and dated by the cluster's log time, not by this machine's `clock`.
-  const { logClock } = context.client;
+  const { admin, logClock } = context.client;
   const feedOptions = { pulls, latestAnnouncement, clock: logClock, timers };
   const { sampleRate, schedule, retention } = settings;
   const jobs = new Jobs(logClock);
@@ -187,6 +188,12 @@ export async function openService(
     folder: join(context.dataPath, 'restore'),
   });
   await restores.load();
+  const reports = reportWork(
+    timers,
+    () => restoreWork(restores.state),
+    (work) => void admin.sendWorkReport({ reporter: 'backup', work }).catch(context.onFatal),
+  );
+  context.shutdown.add('work reports', async () => reports.cancel());
   return { service, restores, targetName: target.name, clusterTag };
 }
 

@@ -147,7 +147,11 @@ export class Consensus {
     this.#config = config;
     this.#stores = stores;
     this.#logger = logger;
-    this.space = new SpaceGauge({ path: context.dataPath });
+    this.space = new SpaceGauge({
+      path: context.dataPath,
+      limitBytes: context.diskLimitBytes,
+      isWriteFailing: () => stores.log.spaceError !== undefined,
+    });
     this.logEncryption = new LogEncryption(context, stores.log);
     this.encryption = new DataEncryption('consensus', context.keyring, this.logEncryption, logger);
   }

@@ -31,17 +31,17 @@ interface StorageParts {
 
 export class StorageService {
   readonly replica: Replica;
+  readonly space: StorageSpace;
   readonly self: Self;
   readonly memoryStatus = () => memoryStatus(this.#start.memory, this.replica.storeStatistics);
   readonly warnings = () => processWarnings(this.#start.log, this.#parts.context.keyring);
   readonly diskFault = () => this.#parts.context.probe?.fault;
-  readonly historyBytes = () => this.#parts.space.historyBytes;
-  readonly shortDisk = () => this.#parts.space.gauge.shortDisk;
   readonly #start: ServiceStart;
   readonly #parts: StorageParts;
 
   constructor(start: ServiceStart, parts: StorageParts) {
     this.replica = parts.replica;
+    this.space = parts.space;
     this.self = new Self(ROLE, parts.context.node);
     this.#start = start;
     this.#parts = parts;

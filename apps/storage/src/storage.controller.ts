@@ -31,8 +31,9 @@ export class StorageController {
   }
 
   @MessagePattern(controlPattern('storage', 'status'))
-  status(@Payload() { timesOf, encryption }: StatusRequest): StorageStatus {
-    const { replica } = this.#storage;
+  status(@Payload() { timesOf, encryption, work }: StatusRequest): StorageStatus {
+    const { replica, space } = this.#storage;
+    if (work !== undefined) space.reportedWork.record(work);
     // A request about encryption or timings gets only the basic status, plus what it asked for. Any
     // other request gets the full status.
     if (encryption !== undefined) {
@@ -54,8 +55,10 @@ export class StorageController {
       usage: monitor.usage(),
       memory: this.#storage.memoryStatus(),
       warnings: this.#storage.warnings(),
-      historyBytes: this.#storage.historyBytes(),
-      shortDisk: this.#storage.shortDisk(),
+      historyBytes: space.historyBytes,
+      shortDisk: space.gauge.shortDisk,
+      disk: space.gauge.room,
+      work: space.reportedWork.all,
       capacity: monitor.capacity(),
     };
     for (const feature of STORAGE_FEATURES) Object.assign(status, feature.status?.(replica));

@@ -56,3 +56,4 @@ export { RETENTION_CLOCK_MS, RetentionClock } from './retention/retention-clock.
 export { clusterRegistry } from './identity/destination-registry.ts';
 export type { RegistryClient } from './identity/destination-registry.ts';
 export { MonitoredTarget } from './target/monitored-target.ts';
+export type { WorkRoom } from './work-room.ts';

@@ -6,6 +6,7 @@ import { SpaceLevel } from '@kvstore/contract';
 import { type NodeContext, SpaceGauge } from '@kvstore/process';
 import { crash } from '@kvstore/std';
 import type { OpenedReplica } from '../open-replica.ts';
+import { ReportedWork } from './reported-work.ts';
 
 /** An unchanged shortage is repeated at this interval, because a report may get lost, or consensus restart. */
 const REPORT_MS = 200;
@@ -15,6 +16,7 @@ const MEMTABLE_DISK_FRACTION = 1 / 16;
 
 export class StorageSpace {
   readonly gauge: SpaceGauge;
+  readonly reportedWork: ReportedWork;
   readonly #context: NodeContext;
   readonly #opened: OpenedReplica;
   #reported: { readonly level: SpaceLevel; readonly atMs: number } = {
@@ -27,9 +29,15 @@ export class StorageSpace {
   constructor(context: NodeContext, opened: OpenedReplica) {
     this.#context = context;
     this.#opened = opened;
+    this.reportedWork = new ReportedWork(context.clock);
     this.gauge = new SpaceGauge({
       path: context.dataPath,
+      limitBytes: context.diskLimitBytes,
       needs: () => opened.store.spaceNeeds,
+      isWriteFailing: () => {
+        const { flushError, compactionError } = opened.store.statistics;
+        return (flushError ?? compactionError) !== undefined;
+      },
       onMeasured: () => {
         opened.store.setShortOfSpace(this.gauge.level >= SpaceLevel.low);
         this.#report();

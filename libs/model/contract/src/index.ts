@@ -170,7 +170,15 @@ export {
   PROPOSE_REPLY,
   RefusalReason,
 } from './propose.ts';
-export { admitsWrite, SpaceLevel, WriteClass } from './space.ts';
+export { admitsWrite, type DiskRoom, SpaceLevel, WriteClass } from './space.ts';
+export {
+  describeShortage,
+  type OwnWork,
+  type Shortage,
+  shortageOf,
+  WORK_REPORT_MS_MAX,
+  type WorkReport,
+} from './own-work.ts';
 export type { ConsensusSpace, HistoryHold, ShortDisk } from './space.ts';
 export type { OutcomeRoute, Propose, ProposeReply } from './propose.ts';
 export {

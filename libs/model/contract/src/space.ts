@@ -37,6 +37,15 @@ export interface ConsensusSpace {
   readonly isHeldForBackup: boolean;
 }
 
+/** The disk space that the store's own work may take (ADR 53). */
+export interface DiskRoom {
+  /** Equal for the directories of one volume. */
+  readonly volume: number;
+  /** Whether a limit of this directory applies, and not the space that it shares with others. */
+  readonly isLimited: boolean;
+  readonly roomBytes: number;
+}
+
 /** The disk of a storage that has no room for more data. */
 export interface ShortDisk {
   readonly sizeBytes: number;

@@ -11,7 +11,8 @@
 import type { WorkLimit } from '@kvstore/state-machine';
 import type { EncryptionRequest, EncryptionState } from './encryption.ts';
 import type { DiskFault } from './member-faults.ts';
-import type { ConsensusSpace, HistoryHold, ShortDisk } from './space.ts';
+import type { OwnWork, WorkReport } from './own-work.ts';
+import type { ConsensusSpace, DiskRoom, HistoryHold, ShortDisk } from './space.ts';
 import type {
   ApplyTimes,
   Capacity,
@@ -74,6 +75,8 @@ export interface StatusRequest {
    * `ConsensusStatus.time`.
    */
   readonly clock?: ProcessClock;
+  /** For a storage, which lists it in its status. */
+  readonly work?: WorkReport;
   /** If set, the answer includes `encryption`. */
   readonly encryption?: EncryptionRequest;
   /** The requesting gateway's protection. If set, the answer includes `protections`. */
@@ -223,6 +226,9 @@ export interface StorageStatus {
   /** An estimate of the bytes that history takes in the storage's files. */
   readonly historyBytes?: number;
   readonly shortDisk?: ShortDisk | undefined;
+  readonly disk?: DiskRoom | undefined;
+  /** The work without a client that this storage does, or that other processes have reported. */
+  readonly work?: readonly OwnWork[];
   /** The sinks that hold the oldest history, oldest first. */
   readonly historyHolds?: readonly HistoryHold[];
   readonly workLimit?: WorkLimit | undefined;

@@ -10,6 +10,7 @@ import {
   type Protection,
   type ReportedProtection,
   SenderRole,
+  type WorkReport,
 } from '@kvstore/contract';
 import { BackupClient, type BackupClientOptions } from './backup-client.ts';
 import { type FeatureLevelTracker, NO_LEVEL_NEEDED } from './features.ts';
@@ -22,6 +23,7 @@ import type { Writer } from './writer.ts';
 
 /** The feature level that resealing (encrypting the stored data again) requires. */
 const ENCRYPTION_LEVEL = 9;
+const REPORT_TIMEOUT_MS = 1_000;
 
 interface ClusterAdminOptions extends MemberClientOptions, BackupClientOptions {
   /** Identifies this run of the gateway. */
@@ -69,6 +71,16 @@ export class ClusterAdmin implements KvAdmin {
     const level = request === 'reseal' ? ENCRYPTION_LEVEL : NO_LEVEL_NEEDED;
     return featureLevels.sendOnceReached(level, timeoutMs, () =>
       statuses.ofMembers(timeoutMs, { encryption: request }),
+    );
+  }
+
+  /** Tells the storages what this process does without a client. A lost report is not repeated. */
+  async sendWorkReport(work: WorkReport): Promise<void> {
+    const { routing, statuses } = this.#options;
+    await Promise.all(
+      routing.members.map((node) =>
+        statuses.ofProcess(SenderRole.storage, node, { work }, REPORT_TIMEOUT_MS),
+      ),
     );
   }
 

@@ -47,4 +47,12 @@ export type {
 } from './kv-cluster.ts';
 export { type WorkLimitView, workLimitView } from './work-limit.ts';
 export type { LogClock } from './log-clock.ts';
-export { describeHold, fullStoreMessage, newestStorageOf, wayOut } from './space/way-out.ts';
+export { roomBesideStore, roomForWrites, roomInStore } from './space/room.ts';
+export { reportWork } from './space/work-reporter.ts';
+export {
+  describeHold,
+  describeShortages,
+  fullStoreMessage,
+  newestStorageOf,
+  wayOut,
+} from './space/way-out.ts';

@@ -45,6 +45,8 @@ export interface NodeContext {
   readonly disk: Disk;
   /** The same directory as an absolute path, for libraries that open files themselves. */
   readonly dataPath: string;
+  /** The most that the data directory may take: the option `disk_limit`. */
+  readonly diskLimitBytes?: number | undefined;
   /** Periodically checks that the disk works. The probe starts when it is passed to `monitorDisk`. */
   readonly probe?: DiskProbe;
   /**

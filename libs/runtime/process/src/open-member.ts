@@ -82,6 +82,7 @@ export async function openMember(
     keyring,
     disk: guardedDisk(new NodeDisk(dataPath), () => probe.untilInPlace()),
     dataPath,
+    diskLimitBytes: config.diskLimit,
     probe,
     directoryCheck,
     clock: systemClock,

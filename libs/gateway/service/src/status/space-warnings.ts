@@ -1,8 +1,17 @@
-/** The warning of the status about disks that are full. */
-import { fullStoreMessage, type NodeStatus, wayOut } from '@kvstore/cluster-client';
+/** The warnings of the status about disks that are full, and about work that lacks space. */
+import {
+  describeShortages,
+  fullStoreMessage,
+  type NodeStatus,
+  wayOut,
+} from '@kvstore/cluster-client';
 import { SpaceLevel } from '@kvstore/contract';
 
 export function spaceWarnings(nodes: readonly NodeStatus[]): readonly string[] {
+  return [...fullDiskWarnings(nodes), ...describeShortages(nodes)];
+}
+
+function fullDiskWarnings(nodes: readonly NodeStatus[]): readonly string[] {
   const refusal = fullStoreMessage(nodes);
   if (refusal !== undefined) return [`${refusal.cause} ${refusal.remedy}`];
   const nearlyFull = nodes.filter(isNearlyFull).map(({ node }) => node);

@@ -1,5 +1,5 @@
 /** The one message about a full store, for refusals, the status and the console. */
-import { type HistoryHold, SpaceLevel } from '@kvstore/contract';
+import { describeShortage, type HistoryHold, type OwnWork, SpaceLevel } from '@kvstore/contract';
 import { sizeText } from '@kvstore/std';
 import type { NodeStatus } from '../kv-cluster.ts';
 
@@ -56,12 +56,30 @@ export function wayOut(nodes: readonly NodeStatus[]): string {
       `Keys take ${sizeText(bytes)}, and history about ${sizeText(historyBytes)}.`,
     namesOthers &&
       `Other files take about ${sizeText(shown.bytes)} of the ${sizeText(shown.diskBytes)} disk of ${shown.node}.`,
+    ...ownWorkOf(nodes).flatMap((work) => (work.shortage ? [] : describeWork(work))),
     ...steps,
     steps.length > 0 ? `Or ${outside}.` : `The store cannot free enough by itself: ${outside}.`,
     'Writes resume automatically.',
   ]
     .filter((sentence) => sentence !== false)
     .join(' ');
+}
+
+/** One warning for each work that waits, or was left out, for lack of disk space. */
+export function describeShortages(nodes: readonly NodeStatus[]): readonly string[] {
+  return ownWorkOf(nodes).flatMap(({ name, shortage, remedy }) =>
+    shortage === undefined ? [] : `${describeShortage(name, shortage)}. ${remedy}`,
+  );
+}
+
+function describeWork({ name, remedy }: OwnWork): string {
+  return `Space is also taken by ${name}, which waits while the disk is full. ${remedy}`;
+}
+
+/** Several storages list the same work. */
+function ownWorkOf(nodes: readonly NodeStatus[]): readonly OwnWork[] {
+  const listed = nodes.flatMap(({ storage }) => storage?.work ?? []);
+  return [...new Map(listed.map((work) => [work.name, work])).values()];
 }
 
 interface OtherFiles {

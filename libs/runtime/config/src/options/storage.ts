@@ -46,6 +46,11 @@ export const storageOptions = {
     '512MB',
     'Amount of committed log kept in JetStream, split into two equal streams; the older one is deleted when the newer one is full. The nats-servers need a max_file_store of twice this size.',
   ),
+  diskLimit: optionalRow(
+    'disk_limit',
+    byteSize(128 * MiB, 1024 * 1024 * GiB),
+    'Disk space that the data of one node may take. Set it where a quota applies that `df` does not show, or to share a disk. Unset: all that the disk has.',
+  ),
   memoryLimit: optionalRow(
     'memory_limit',
     byteSize(64 * MiB, 1024 * GiB),

@@ -6,12 +6,12 @@
  * There are three independent sources:
  *   - The process's own writes fail, as on a full disk. Their error is a "refusal" (`DiskReport`).
  *   - The probe's test writes hang or fail, or the directory is gone: a "fault" (`ProbeReport`).
- *   - The free space is measured, only for the metrics (`DiskSpace`).
+ *   - The free space is measured (`SpaceGauge`).
  */
-import { statfs } from 'node:fs/promises';
 import { isDirectoryFault, SpaceLevel } from '@kvstore/contract';
 import type { DiskProbe } from './disk-probe.ts';
 import { PROBE_NOTES, ProbeReport } from './probe-report.ts';
+import type { SpaceGauge } from './space-gauge.ts';
 import type { HealthRegistry } from './health-registry.ts';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
@@ -28,7 +28,7 @@ export interface DiskMonitorOptions {
    */
   readonly writers: readonly (() => string | undefined)[];
   /** Whether so little space is left that the store refuses writes before the disk does. */
-  readonly space: { readonly level: SpaceLevel };
+  readonly space: Pick<SpaceGauge, 'level' | 'disk'>;
   readonly metrics: MetricRegistry;
   /** Set in processes that serve requests. */
   readonly health?: HealthRegistry;
@@ -38,8 +38,6 @@ export interface DiskMonitorOptions {
 
 const LOW_SPACE = 'the space that is left is reserved for deletes and compaction';
 const POLL_MS = 1_000;
-/** Disk space is measured every this many polls. */
-const MEASURE_EVERY = 10;
 
 export function monitorDisk(options: DiskMonitorOptions): void {
   const { path, probe, writers, metrics, health, log, shutdown } = options;
@@ -65,6 +63,16 @@ export function monitorDisk(options: DiskMonitorOptions): void {
     '1 while the data directory is missing, or is not the one that this process opened.',
     () => Number(isDirectoryFault(probe?.fault)),
   );
+  metrics.gauge(
+    'kvstore_disk_free_bytes',
+    'Bytes that this process may still write to the disk of its data directory.',
+    () => options.space.disk?.freeBytes ?? Number.NaN,
+  );
+  metrics.gauge(
+    'kvstore_disk_size_bytes',
+    'Size of the disk of the data directory.',
+    () => options.space.disk?.sizeBytes ?? Number.NaN,
+  );
   health?.addNote('disk', () => {
     if (probe?.fault !== undefined) return PROBE_NOTES[probe.fault];
     const why = refusal();
@@ -72,15 +80,11 @@ export function monitorDisk(options: DiskMonitorOptions): void {
   });
   const refusalReport = new DiskReport(log, path);
   const probeReport = new ProbeReport(log, path);
-  const space = new DiskSpace(path, metrics);
-  let polls = 0;
   const timer = setInterval(() => {
     refusalReport.logIfChanged(refusal());
     probe?.tick();
     if (probe !== undefined) probeReport.logIfChanged(probe);
-    if (polls++ % MEASURE_EVERY === 0) space.measure();
   }, POLL_MS).unref();
-  space.measure();
   refusalReport.logIfChanged(refusal());
   probe?.tick();
   shutdown.add('disk watch', async () => {
@@ -136,46 +140,4 @@ function remedyFor(refusal: string): string {
     return 'free space on this disk, or enlarge it: writes then resume automatically';
   }
   return 'fix the cause named in the message: the write is retried automatically';
-}
-
-/**
- * The gauges of the disk's free space and size. Both are measured in the background, so that a
- * stalled disk does not hold up a scrape of the metrics.
- */
-class DiskSpace {
-  readonly #path: string;
-  #isMeasuring = false;
-  #freeBytes = Number.NaN;
-  #sizeBytes = Number.NaN;
-
-  constructor(path: string, metrics: MetricRegistry) {
-    this.#path = path;
-    metrics.gauge(
-      'kvstore_disk_free_bytes',
-      'Bytes that this process may still write to the disk of its data directory.',
-      () => this.#freeBytes,
-    );
-    metrics.gauge(
-      'kvstore_disk_size_bytes',
-      'Size of the disk of the data directory.',
-      () => this.#sizeBytes,
-    );
-  }
-
-  measure(): void {
-    if (this.#isMeasuring) return;
-    this.#isMeasuring = true;
-    statfs(this.#path)
-      .then(
-        ({ bavail, blocks, bsize }) => {
-          this.#freeBytes = bavail * bsize;
-          this.#sizeBytes = blocks * bsize;
-        },
-        // Ignore the error: the next write to this disk will report it.
-        () => undefined,
-      )
-      .finally(() => {
-        this.#isMeasuring = false;
-      });
-  }
 }

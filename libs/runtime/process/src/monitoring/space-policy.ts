@@ -14,6 +14,10 @@ export interface DiskSpace {
   readonly freeBytes: number;
 }
 
+export interface DiskUsage extends DiskSpace {
+  readonly usedBytes: number;
+}
+
 /** The space that a storage may need without any further write. */
 export interface SpaceNeeds {
   readonly flushBytes: number;
@@ -37,6 +41,23 @@ export function roomBytes(disk: DiskSpace, { flushBytes, mergeBytes }: SpaceNeed
   return disk.freeBytes - flushBytes - mergeBytes - forDeletes - marginBytes(disk);
 }
 
+/** What the store's own work may take, so that growing writes are still admitted afterwards. */
+export function spareBytes(disk: DiskSpace, needs: SpaceNeeds): number {
+  return Math.max(0, roomBytes(disk, needs) - marginBytes(disk) / 2);
+}
+
+/** The disk of a directory that may take `limitBytes`. Undefined if its volume has less room. */
+export function withinLimit(
+  volume: DiskSpace | undefined,
+  limitBytes: number,
+  usedBytes: number,
+): DiskUsage | undefined {
+  if (limitBytes === Infinity) return undefined;
+  const disk = { sizeBytes: limitBytes, freeBytes: Math.max(0, limitBytes - usedBytes), usedBytes };
+  const isTighter = volume === undefined || roomBytes(disk, NO_NEEDS) < roomBytes(volume, NO_NEEDS);
+  return isTighter ? disk : undefined;
+}
+
 export function spaceLevel(disk: DiskSpace, needs: SpaceNeeds, previous: SpaceLevel): SpaceLevel {
   const margin = marginBytes(disk);
   const forEssentials = essentialBytes(disk);
@@ -51,7 +72,7 @@ export function spaceLevel(disk: DiskSpace, needs: SpaceNeeds, previous: SpaceLe
   return room < 2 * resumeBytes + margin ? SpaceLevel.tight : SpaceLevel.ample;
 }
 
-export function shortDiskOf(disk: DiskSpace & { readonly usedBytes: number }): ShortDisk {
+export function shortDiskOf(disk: DiskUsage): ShortDisk {
   return {
     // Blocks that are reserved for root are of no use to the store.
     sizeBytes: disk.usedBytes + disk.freeBytes,
