@@ -101,6 +101,32 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.look('history');
   });
 
+  test('Overwrite repeats a refused restore or upload, and shows the tags that it drops', async () => {
+    const first = await kv.put('redo', 'first');
+    await kv.put('redo', 'second');
+    await page.openKey('redo');
+    await page.shows(`From revision ${first.revision} to`);
+    await kv.put('redo', 'first', { tags: { owner: 'ops' } });
+    await page.click(`Restore revision ${first.revision}`);
+    await page.click('Yes, restore');
+    await page.shows('− tag owner=ops');
+    // The second half of a double click.
+    await browser.evaluate(`document.querySelector('.notice .danger')
+      .dispatchEvent(new MouseEvent('click', { detail: 2 }))`);
+    await page.look('conflict-tags');
+    await page.click('Overwrite');
+    await page.shows('Saved as version 4');
+    expect(await kv.get('redo')).toMatchObject({ value: 'first', version: 4 });
+
+    await kv.put('redo', 'theirs');
+    await page.upload('Replace with file', 'new.txt', 'text/plain', Buffer.from('of a file'));
+    await page.click('Yes, replace');
+    await page.shows(/− theirs \+ \(9 B, of the file new.txt\)/);
+    await page.click('Overwrite');
+    await page.shows('Saved as version 6');
+    expect((await kv.get('redo'))?.value).toBe('of a file');
+  });
+
   longTest()(
     'a key that has ended meanwhile is made again only with a time to live that is typed',
     async () => {

@@ -3,7 +3,7 @@
  *
  * Invariant: every write and delete is conditional on the key still being what the user has seen.
  * If the key has changed meanwhile (a conflict), the unsaved edits (the draft) are kept, and the
- * user is shown what saving would overwrite.
+ * user is shown what the refused action would replace. Only `overwrite` writes during a conflict.
  */
 import { type Entry, KvError, type PutOptions } from '@kvstore/client';
 import { useMemo, useState } from 'preact/hooks';
@@ -34,6 +34,17 @@ export interface KeyReadResult {
   readonly entry: Entry | undefined;
 }
 
+/** What the user has asked for. */
+export type Intent =
+  | { readonly kind: 'save' | 'remove' }
+  | { readonly kind: 'upload'; readonly file: File }
+  | { readonly kind: 'restore'; readonly version: Entry };
+
+/** The key as it was read again after a refusal, and the action that Overwrite repeats. */
+export interface Conflict extends KeyReadResult {
+  readonly intent: Intent;
+}
+
 /**
  * Reads the key. For a user who may write but not read, reports the key as missing, so that the
  * user can still create it.
@@ -54,8 +65,7 @@ export function useEditing({ session, place, onChanged }: KeyProps, initial: Key
   // `entry` is the version that the user opened. `round` counts its reloads, so that dependent
   // views can reload too.
   const [{ entry, round }, setOpened] = useState({ ...initial, round: 0 });
-  // The key as it was read again after a conflict. Undefined while there is no conflict.
-  const [conflict, setConflict] = useState<KeyReadResult>();
+  const [conflict, setConflict] = useState<Conflict>();
   const action = useAction();
   const editable = useMemo(() => editableOf(entry), [entry]);
   // The version that a write would replace: the opened one, or after a conflict the newer one.
@@ -90,21 +100,6 @@ export function useEditing({ session, place, onChanged }: KeyProps, initial: Key
     setOpened({ ...reloaded, round: round + 1 });
     setConflict(undefined);
   };
-  // Runs a write, which resolves with a notice for the user, and reloads the key. If the write's
-  // condition fails, records the conflict instead.
-  const runWrite = (work: () => Promise<string>): void =>
-    action.run(async () => {
-      try {
-        const notice = await work();
-        await refresh();
-        return notice;
-      } catch (error) {
-        if (!KvError.is(error, 'CONDITION_FAILED')) throw error;
-        return setConflict(await readKey(session, place));
-      } finally {
-        onChanged();
-      }
-    });
   const write = async (value: Blob, options: PutOptions): Promise<string> => {
     const versions = { opened: entry, base };
     const ttl = fields.ttl.trim();
@@ -136,6 +131,26 @@ export function useEditing({ session, place, onChanged }: KeyProps, initial: Key
     await kv.delete(place.key, { ifRevision: base?.revision ?? 0 });
     return 'Deleted.';
   };
+  // Resolves with a notice for the user.
+  const carryOut = (intent: Intent): Promise<string> => {
+    if (intent.kind === 'upload') return write(intent.file, {});
+    if (intent.kind === 'restore') return restore(intent.version.revision);
+    return intent.kind === 'save' ? save() : remove();
+  };
+  // Writes, and reloads the key. If the write's condition fails, records the conflict instead.
+  const runWrite = (intent: Intent): void =>
+    action.run(async () => {
+      try {
+        const notice = await carryOut(intent);
+        await refresh();
+        return notice;
+      } catch (error) {
+        if (!KvError.is(error, 'CONDITION_FAILED')) throw error;
+        return setConflict({ ...(await readKey(session, place)), intent });
+      } finally {
+        onChanged();
+      }
+    });
   return {
     entry,
     base,
@@ -147,10 +162,9 @@ export function useEditing({ session, place, onChanged }: KeyProps, initial: Key
     edit,
     isChanged: draft !== undefined,
     reload: () => action.run(refresh),
-    save: () => runWrite(save),
-    upload: (file: File) => runWrite(() => write(file, {})),
-    restore: (revision: number) => runWrite(() => restore(revision)),
-    remove: () => runWrite(remove),
+    request: (intent: Intent) =>
+      conflict ? setConflict({ ...conflict, intent }) : runWrite(intent),
+    overwrite: () => conflict && runWrite(conflict.intent),
   };
 }
 

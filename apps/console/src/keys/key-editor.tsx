@@ -15,9 +15,10 @@ import { formatBytes, formatTime } from '../parts/format.ts';
 import { useLoaded } from '../parts/hooks.ts';
 import { saveFile } from '../parts/save-file.ts';
 import { hasPermission, mayCreate } from '../permissions.ts';
+import { ConflictNotice } from './conflict-notice.tsx';
 import { Difference } from './difference.tsx';
 import { useDrafts } from './drafts.ts';
-import { blobOf, needsTtl, textOf } from './editable.ts';
+import { blobOf, needsTtl } from './editable.ts';
 import { type KeyProps, readKey, type KeyReadResult, useEditing } from './editing.ts';
 import { languageOf } from './formats.ts';
 import { History } from './history.tsx';
@@ -102,23 +103,27 @@ function Editor({
       onConfirm,
       text: question + (isChanged ? ' Your unsaved changes will be lost.' : ''),
     });
-  const save = (): void => {
-    // A syntax error needs confirmation. With a schema there is no point in asking, because the
-    // store rejects the value itself.
-    if (syntaxProblem === undefined || hasSchema) editing.save();
-    else
-      setConfirmation({
-        answer: 'save',
-        text: `${syntaxProblem}. Save it anyway?`,
-        onConfirm: editing.save,
-      });
+  const confirmSyntaxThen = (onConfirm: () => void): void => {
+    // With a schema there is no point in asking, because the store rejects the value itself.
+    if (syntaxProblem === undefined || hasSchema) onConfirm();
+    else setConfirmation({ answer: 'save', text: `${syntaxProblem}. Save it anyway?`, onConfirm });
   };
+  const isSaveRefused = conflict?.intent.kind === 'save';
+  const save = (): void => confirmSyntaxThen(() => editing.request({ kind: 'save' }));
+  const overwrite = (): void =>
+    isSaveRefused ? confirmSyntaxThen(editing.overwrite) : editing.overwrite();
   const replaceWithFile = ([file]: readonly File[]): void =>
     file &&
-    confirmThen('replace', `Replace the value with ${file.name}?`, () => editing.upload(file));
-  const restore = ({ revision }: Entry): void =>
-    confirmThen('restore', `Write revision ${revision} as a new version?`, () =>
-      editing.restore(revision),
+    confirmThen('replace', `Replace the value with ${file.name}?`, () =>
+      editing.request({ kind: 'upload', file }),
+    );
+  const restore = (version: Entry): void =>
+    confirmThen('restore', `Write revision ${version.revision} as a new version?`, () =>
+      editing.request({ kind: 'restore', version }),
+    );
+  const remove = (): void =>
+    confirmThen('delete', `Delete the key ${place.key}?`, () =>
+      editing.request({ kind: 'remove' }),
     );
   return (
     <>
@@ -167,9 +172,20 @@ function Editor({
           </fieldset>
         )}
         <div class="pinned">
-          {conflict && <Conflict with={conflict.entry} text={storedAsText && text} />}
+          {conflict && (
+            <ConflictNotice
+              conflict={conflict}
+              opened={entry}
+              fields={fields}
+              onOverwrite={overwrite}
+            />
+          )}
           <div class="row">
-            {mayWrite && <button class="primary">{conflict ? 'Overwrite' : 'Save'}</button>}
+            {mayWrite && (
+              <button class="primary" disabled={isSaveRefused}>
+                Save
+              </button>
+            )}
             {isChanged ? (
               <ConfirmButton
                 label="Discard"
@@ -188,13 +204,7 @@ function Editor({
             )}
             {mayWrite && <FileButton label="Replace with file" onFiles={replaceWithFile} />}
             {mayWrite && base && (
-              <button
-                type="button"
-                class="destructive apart"
-                onClick={() =>
-                  confirmThen('delete', `Delete the key ${place.key}?`, editing.remove)
-                }
-              >
+              <button type="button" class="destructive apart" onClick={remove}>
                 Delete
               </button>
             )}
@@ -220,19 +230,6 @@ function Editor({
         />
       )}
     </>
-  );
-}
-
-function Conflict({ with: theirs, text }: { with: Entry | undefined; text: string | undefined }) {
-  return (
-    <div class="notice warning">
-      <p role="alert">
-        Nothing was changed: the key was{' '}
-        {theirs ? `written at revision ${theirs.revision}` : 'deleted'} after you opened it. Your
-        text differs from the current value as follows:
-      </p>
-      <Difference from={textOf(theirs)} to={text} />
-    </div>
   );
 }
 
