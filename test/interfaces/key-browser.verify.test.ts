@@ -147,7 +147,10 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     );
 
     await page.click('Newest first');
-    await page.shows(/Only this page is sorted by last write.* TTL 1099 .* 1092 /);
+    await page.shows(/Sorted by last write.* TTL 1113 .* 1106 /);
+    await page.click('Next page');
+    await page.shows(/ 1007 .* 1000 .* Page 2/);
+    await page.click('Previous page');
     await feed.addIndex('created', { prefix: 'posts/', fields: ['create_revision'] });
     await page.click('List');
     await page.shows(/Sorted by creation.*index created.* TTL 1113 .* 1106 /);

@@ -75,9 +75,7 @@ export function KeyList(props: KeyListProps) {
         />
       ) : (
         <>
-          {allowedPrefixes.length === 0 && (
-            <Order address={address} page={listing.value} isPaged={isPaged} />
-          )}
+          {allowedPrefixes.length === 0 && <Order address={address} page={listing.value} />}
           <KeyTable
             key={pageStarts.length}
             page={listing.value}
@@ -117,11 +115,11 @@ export function KeyList(props: KeyListProps) {
 }
 
 /** Says how the keys are sorted, and links to the other order. */
-function Order({ address, page, isPaged }: { address: Address; page: Page; isPaged: boolean }) {
+function Order({ address, page }: { address: Address; page: Page }) {
   const isByName = address.order === undefined;
   return (
     <p class="order faint">
-      {isByName ? 'Sorted by name.' : describeNewestFirst(page, isPaged)}{' '}
+      {isByName ? 'Sorted by name.' : describeNewestFirst(page)}{' '}
       <a href={linkTo({ ...address, order: isByName ? 'newest' : undefined })}>
         {isByName ? 'Newest first' : 'Sort by name'}
       </a>
@@ -129,11 +127,11 @@ function Order({ address, page, isPaged }: { address: Address; page: Page; isPag
   );
 }
 
-function describeNewestFirst({ index }: Page, isPaged: boolean): string {
+function describeNewestFirst({ index, isByName }: Page): string {
   if (index !== undefined)
     return `Sorted by creation, with the keys of subfolders (index ${index}).`;
-  return isPaged
-    ? 'Only this page is sorted by last write. Sorting all pages needs an index on create_revision, and cluster:read.'
+  return isByName
+    ? 'Still sorted by name. Newest first needs the right to read, and in a large folder an index on create_revision and cluster:read.'
     : 'Sorted by last write.';
 }
 

@@ -11,15 +11,19 @@ export interface Page {
   readonly hasDetails: boolean;
   /** The index that has sorted the keys by their creation, if one has. */
   readonly index?: string;
+  /** Set if the keys are in the order of their names, also where the newest were asked for. */
+  readonly isByName?: boolean;
   readonly next: PageStart | undefined;
 }
 
 /**
  * Where a page starts. A folder continues at the name of a key or subfolder, so that a reloaded page
  * shows current data. An index continues at a cursor, which pins the revision of its first page.
+ * A folder that the page has sorted itself continues at a position.
  */
 export type PageStart =
   | { readonly kind: 'name'; readonly name: string }
+  | { readonly kind: 'position'; readonly position: number }
   | { readonly kind: 'cursor'; readonly index: string; readonly cursor: string };
 
 const PAGE_SIZE = 100;
@@ -28,24 +32,28 @@ const PAGE_SIZE = 100;
  * return several empty pages first.
  */
 const EMPTY_PAGES_MAX = 20;
+/** Without an index, a folder is sorted by its last writes only if it fits into these requests. */
+const SORTED_PAGES_MAX = 5;
+const SORTED_PAGE_SIZE = 1000;
 
-/**
- * Only an index can put the newest of all keys first. Without one, the pages follow the order of
- * names, and each is sorted by itself.
- */
 export async function pageOf(session: Session, address: Address, start?: PageStart): Promise<Page> {
   const { kv } = session;
   if (start?.kind === 'cursor') return pageByIndex(kv, address, start.index, start.cursor);
-  if (address.order === undefined) return pageByName(kv, address, start?.name);
+  if (start?.kind === 'name' || address.order === undefined) {
+    const page = await pageByName(kv, address, start?.kind === 'name' ? start.name : '');
+    return { ...page, isByName: true };
+  }
   const index = start === undefined ? await creationIndexOf(session, address) : undefined;
   try {
-    if (index !== undefined) return await pageByIndex(kv, address, index);
+    const page = await (index === undefined
+      ? pageByLastWrite(kv, address, start?.position)
+      : pageByIndex(kv, address, index));
+    if (page !== undefined) return page;
   } catch (error) {
-    // An index is refused to a user who may list its keys, but not read them.
+    // Both are refused to a user who may list the keys, but not read them.
     if (!KvError.is(error, 'PERMISSION_DENIED')) throw error;
   }
-  const page = await pageByName(kv, address, start?.name);
-  return { ...page, entries: page.entries.toSorted((a, b) => b.revision - a.revision) };
+  return { ...(await pageByName(kv, address)), isByName: true };
 }
 
 export function entriesOf({ entries = [] }: Pick<ReplyOf<'List'>, 'entries'>): Entry[] {
@@ -80,6 +88,30 @@ async function pageByIndex(
     hasDetails: true,
     index,
     next: page.next_cursor ? { kind: 'cursor', index, cursor: page.next_cursor } : undefined,
+  };
+}
+
+/** Resolves with undefined if the folder is too large. */
+async function pageByLastWrite(
+  kv: KvClient,
+  { namespace, prefix, separator: delimiter }: Address,
+  position = 0,
+): Promise<Page | undefined> {
+  const request = { namespace, prefix, delimiter, limit: SORTED_PAGE_SIZE };
+  const pages: ReplyOf<'List'>[] = [];
+  for (let cursor: string | undefined = ''; cursor !== undefined;) {
+    if (pages.length === SORTED_PAGES_MAX) return undefined;
+    const page: ReplyOf<'List'> = await kv.call('List', { ...request, cursor });
+    pages.push(page);
+    cursor = page.next_cursor;
+  }
+  const entries = pages.flatMap(entriesOf).toSorted((a, b) => b.revision - a.revision);
+  const end = position + PAGE_SIZE;
+  return {
+    folders: position === 0 ? pages.flatMap((page) => page.prefixes ?? []) : [],
+    entries: entries.slice(position, end),
+    hasDetails: true,
+    next: end < entries.length ? { kind: 'position', position: end } : undefined,
   };
 }
 
