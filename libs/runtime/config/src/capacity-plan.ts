@@ -50,9 +50,6 @@ function scaled(number: number | undefined, factor: number): number | undefined 
   return number === undefined ? undefined : number * factor;
 }
 
-const parseBytes = (text: string): number | undefined =>
-  parseByteSize(text) ?? scaled(parseNumberWithSuffix(text, 'Ti?B'), 1024 ** 4);
-
 const threshold = fieldType('80%', (text) => {
   const percent = parseNumberWithSuffix(text, '%(?: of capacity)?');
   return percent !== undefined && percent > 0 && percent <= 100 ? percent / 100 : undefined;
@@ -73,7 +70,7 @@ const THRESHOLDS = {
 } as const;
 
 const monthlyBytes = fieldType('10GB/month', (text) =>
-  text.endsWith('/month') ? parseBytes(text.slice(0, -'/month'.length)) : undefined,
+  text.endsWith('/month') ? parseByteSize(text.slice(0, -'/month'.length)) : undefined,
 );
 const rate = fieldType(
   '10K QPS',
@@ -91,7 +88,7 @@ const METRICS = new Map<unknown, Metric>([
     {
       planKey: 'storage',
       fields: {
-        current: ['current', fieldType('500GB', parseBytes)],
+        current: ['current', fieldType('500GB', parseByteSize)],
         growth: ['growth_rate', monthlyBytes],
         periods: ['projection_months', periods],
         ...THRESHOLDS,
