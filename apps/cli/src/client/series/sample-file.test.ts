@@ -126,7 +126,7 @@ test.each<[string, string | RegExp, Options]>([
   ['2026-03-29 02:30,1', 'skip this time', { zone }],
   ['2026-10-25 02:30,1', 'repeat this time', { zone }],
   ['2026-02-30T00:00:00Z,1', 'the time', {}],
-  ['1767312000000000,1', '--time-unit', {}],
+  ['176731200000000000,1', '--time-unit', {}],
   ['1001,1\n1002,2', '--keep-last', { unit: 'us' }],
   ['time,value\n1,1\n2,1\n1,2', 'line 4 has the same millisecond as line 2', {}],
   ['time,room,value\n1,a,1\n2,b,1', '--series-column room makes a series for each label', {}],
@@ -165,7 +165,7 @@ test.each<[string, string | RegExp, Options]>([
 });
 
 test.each([
-  [1798372800, 's'],
+  [998372800, 's'],
   [20261227, 'date'],
   [20261227120000, 'date'],
   [46383, 'excel'],
@@ -173,6 +173,13 @@ test.each([
   await expect(read(`${time},1`)).rejects.toThrow(`add --time-unit ${unit},`);
   expect(await read(`${time},1`, { unit: 'ms' })).toEqual([{ time, value: 1 }]);
 });
+
+test.each(['1798372800.25', '1798372800250', '1798372800250000', '1798372800250000000'])(
+  '%s has one meaning, and needs no unit',
+  async (time) => {
+    expect(await read(`${time},1`)).toEqual([{ time: 1_798_372_800_250, value: 1 }]);
+  },
+);
 
 test('local times just before and after a daylight saving change get the matching offset', async () => {
   const samples = await read('2026-03-29 01:59,1\n2026-03-29 03:00,1', { zone });

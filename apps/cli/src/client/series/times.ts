@@ -1,6 +1,6 @@
 /**
- * Parses times in common formats. A plain number is milliseconds since 1970, unless `--time-unit`
- * says otherwise. A local time needs `--time-zone`. A date such as 01/02/2026 needs `--date-order`,
+ * Parses times in common formats. A plain number needs `--time-unit`, unless its digits show the
+ * unit. A local time needs `--time-zone`. A date such as 01/02/2026 needs `--date-order`,
  * but with dots (01.02.2026) the day is first by default.
  */
 import { UsageError } from '@kvstore/config';
@@ -154,7 +154,7 @@ export class TimeReader {
   }
 
   #parseNumber(wholePart: string, fraction: string, inputLabel: string): Instants {
-    const unit = this.#useOption('unit');
+    const unit = this.#useOption('unit') ?? evidentUnit(wholePart);
     if (unit === undefined) {
       this.unitDoubt ??= unitDoubt(wholePart, inputLabel);
       // Without a unit, the number must be whole milliseconds.
@@ -263,6 +263,15 @@ function remedyFor(text: string): string {
   if (EXPONENT.test(text))
     return 'a spreadsheet has probably rounded it, so save the column with all its digits';
   return FORMAT_HINT;
+}
+
+/**
+ * The unit of a Unix time from 2001 to 2030. Later ones begin with 19 or 20, as a date such as
+ * 2026122713 does.
+ */
+function evidentUnit(number: string): 's' | 'us' | 'ns' | undefined {
+  if (!/^1[0-8]/.test(number)) return undefined;
+  return ({ 10: 's', 16: 'us', 19: 'ns' } as const)[number.length];
 }
 
 function unitDoubt(number: string, inputLabel: string): string | undefined {

@@ -5,8 +5,9 @@ const sample = (ms: number, value: number) => ({ time_ms: T + ms, value });
 const name = 'room/1';
 const one = [sample(0, 1.5)];
 const keeping = [{ time_ms: T, value: 1, keep_others: true }];
+const WHOLE_MINUTE = Date.UTC(1970, 0, 21);
 const warning =
-  'The time 1767312000 is read as milliseconds, which is 1970-01-21T10:55:12.000Z. If it is seconds, multiply it by 1000.';
+  'The time 1728000000 is read as milliseconds, which is 1970-01-21T00:00:00.000Z. If it is seconds, multiply it by 1000.';
 
 export const seriesAppend: OperationCases = {
   method: 'SeriesAppend',
@@ -30,9 +31,13 @@ export const seriesAppend: OperationCases = {
       { ask: { name, samples: keeping, idempotency_key: 'k' }, reply: { revision: 1 } },
       { ask: { name, samples: keeping }, reply: 'QUOTA_EXCEEDED' },
     ],
-    'a time in seconds gets a warning': [
+    'a time in seconds is refused, and one that may be meant gets a warning': [
       {
         ask: { name, samples: [...one, { time_ms: T / 1_000, value: 1 }] },
+        reply: 'INVALID_ARGUMENT',
+      },
+      {
+        ask: { name, samples: [...one, { time_ms: WHOLE_MINUTE, value: 1 }] },
         reply: { revision: 1, warning },
       },
     ],
@@ -83,8 +88,9 @@ export const seriesGet: OperationCases = {
   method: 'SeriesGet',
   route: 'GET /api/v1/series/{name}',
   cases: {
-    'a bound in seconds gets a warning': [
-      { ask: { name, to: String(T / 1_000) }, reply: { warning } },
+    'a bound in seconds is refused, and one that may be meant gets a warning': [
+      { ask: { name, to: String(T / 1_000) }, reply: 'INVALID_ARGUMENT' },
+      { ask: { name, to: String(WHOLE_MINUTE) }, reply: { warning } },
     ],
     'a late sample is counted in its bucket, and pages go on': [
       { series: name, samples: [sample(1_000, 1), sample(61_000, 4), sample(62_000, 0.5)] },
@@ -134,6 +140,9 @@ export const seriesDelete: OperationCases = {
   method: 'SeriesDelete',
   route: 'DELETE /api/v1/series/{name}',
   cases: {
+    'a bound in seconds is refused': [
+      { ask: { name, from: String(WHOLE_MINUTE) }, reply: 'INVALID_ARGUMENT' },
+    ],
     'a range within a block takes one revision, and leaves the other samples': [
       { series: name, samples: [sample(0, 1), sample(1, 2), sample(2, 3)] },
       { ask: { name, from: `${T + 1}`, to: `${T + 2}` }, reply: { deleted: 1, revision: 2 } },

@@ -29,7 +29,7 @@ import { blockKey, HOUR_MS, seriesKeyPrefix, spanOf, TIME_END_MS } from './block
 import { BLOCK_CONTENT_TYPE, encodeBlock, type Sample, uniqueSalt } from './block.ts';
 import { checkCreatorAppend } from './creator-check.ts';
 import { appendRefusal } from './refusal.ts';
-import { samplesWarning } from './seconds.ts';
+import { checkForSeconds } from './seconds.ts';
 
 /** Marks a block as `keep_others`, and still gives an identical append the same keys. */
 const CREATOR_SALT = uniqueSalt('kvstore:create', /* keepsOthers */ true);
@@ -41,6 +41,7 @@ export const append: Handler<'SeriesAppend'> = async (request, context) => {
   const timeLeft = new TimeLeft(context.timeoutMs);
   const prefix = seriesKeyPrefix(name);
   checkSamples(samples);
+  const warning = checkForSeconds(samples.map((sample) => sample.time_ms));
   if (retention < 0 || retention * 1_000 > Limits.ttlMsMax) {
     refuseField(
       `retention_seconds is ${retention}: it must be at most 100 years, or 0 for no limit`,
@@ -90,7 +91,7 @@ export const append: Handler<'SeriesAppend'> = async (request, context) => {
     : {
         revision: outcome.revision,
         kept_others: keeping.length > 0 || undefined,
-        warning: samplesWarning(samples),
+        warning,
       };
 };
 

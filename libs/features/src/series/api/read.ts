@@ -26,7 +26,7 @@ import { BlockScan } from './block-scan.ts';
 import type { Sample } from './block.ts';
 import type { Bucketing } from './buckets.ts';
 import { ascendingPage, descendingPage } from './pages.ts';
-import { rangeWarning } from './seconds.ts';
+import { checkForSeconds } from './seconds.ts';
 import { rangeOf, type TimeRange } from './time-range.ts';
 
 const POINTS_DEFAULT = 1_000;
@@ -52,6 +52,7 @@ export const read: Handler<'SeriesGet'> = async (request, context) => {
   const prefix = seriesKeyPrefix(name);
   const query = entriesQuery({ ...request, prefix });
   const range = rangeOf(request);
+  const warning = checkForSeconds([request.from, request.to].map(Number));
   const limit = limitOf(request.limit, POINTS_DEFAULT, POINTS_MAX);
   const bucketing = bucketingOf(request);
   const kind = reverse ? 'series-reverse' : 'series';
@@ -92,7 +93,7 @@ export const read: Handler<'SeriesGet'> = async (request, context) => {
         ? undefined
         : encodeCursor(cursorScope, encodePosition(blocksReadAt, next, samples)),
     reversed: reverse || undefined,
-    warning: rangeWarning(request),
+    warning,
   };
 };
 

@@ -1,15 +1,22 @@
-/** Warnings about times that were probably meant as seconds. They are valid milliseconds too, so they are not refused. */
-import type { Sample } from './block.ts';
-import type { RangeFields } from './time-range.ts';
+/**
+ * Refuses times that were meant as seconds. As milliseconds they fall into early 1970, where real
+ * samples are whole minutes: those are accepted with a warning, except as the bound of a delete.
+ */
+import { refuseField } from '@kvstore/service';
 
-export function samplesWarning(samples: readonly Sample[]): string | undefined {
-  const sample = samples.find(({ time_ms: time }) => looksLikeSeconds(time));
-  return sample && warningAbout(sample.time_ms);
+const MINUTE_MS = 60_000;
+
+/** Returns a warning about the first doubtful time. Throws `FailureException`. */
+export function checkForSeconds(times: readonly number[]): string | undefined {
+  const doubtful = times.filter(looksLikeSeconds);
+  refuseSeconds(doubtful.filter((time) => time % MINUTE_MS !== 0));
+  return doubtful[0] === undefined ? undefined : doubtAbout(doubtful[0]);
 }
 
-export function rangeWarning({ from, to }: RangeFields): string | undefined {
-  const time = [from, to].map(Number).find(looksLikeSeconds);
-  return time === undefined ? undefined : warningAbout(time);
+/** Throws `FailureException`. */
+export function refuseSeconds(times: readonly number[]): void {
+  const time = times.find(looksLikeSeconds);
+  if (time !== undefined) refuseField(doubtAbout(time));
 }
 
 /** Read as Unix seconds, these numbers fall in the years 2001 to 2096. */
@@ -17,6 +24,6 @@ function looksLikeSeconds(time: number): boolean {
   return time >= 1e9 && time < 4e9;
 }
 
-function warningAbout(time: number): string {
+function doubtAbout(time: number): string {
   return `The time ${time} is read as milliseconds, which is ${new Date(time).toISOString()}. If it is seconds, multiply it by 1000.`;
 }
