@@ -42,6 +42,12 @@ export function testEnv(session: Session): void {
       kvstore(['env', prefix, '--', 'sh', '-c', 'env | grep from-the-store$']);
     expect(variables('web').out).toBe('OWN=from-the-store\n');
     expect(variables('dotted.').out).toBe('OWN=from-the-store\n');
+    expect(kvstore('env wbe/ -- echo started')).toMatchObject({
+      code: 1,
+      out: '',
+      notices: expect.stringContaining('--allow-empty'),
+    });
+    expect(kvstore('env wbe/ --allow-empty -- echo started').out).toBe('started\n');
     expect(variables('dotted').notices).toMatch(/no keys in the folder dotted\/.*dotted\.own/);
   });
 

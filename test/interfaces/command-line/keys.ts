@@ -44,7 +44,7 @@ export function testKeys(session: Session): void {
     expect(kvstore('watch a --key --current --count 1').out).toMatch(/\(16777216 bytes\)/);
     const program = kvstore('watch a --key --current --count 1 -- wc -c');
     expect(program.out.trim()).toBe('16777216');
-    expect(kvstore('env a -- true')).toMatchObject({ code: 0 });
+    expect(kvstore('env a --allow-empty -- true')).toMatchObject({ code: 0 });
     expect(kvstore(['env', '', '--', 'true']).notices).toMatch(/a has 16777216 bytes/);
 
     writeFileSync(file('exported'), kvstore('export').bytes);
@@ -60,18 +60,25 @@ export function testKeys(session: Session): void {
     expect(kvstore('get c').code).toBe(3);
   });
 
-  test('put --json writes JSON, and a put that changes the type of a key warns', async () => {
+  test('put --json writes JSON, and a put without a type keeps that of its key', async () => {
     await Promise.all([
       kv.put('flag', true),
-      kv.put('name', 'a', { contentType: 'text/plain; charset=utf-8' }),
+      kv.put('name', 'a', { contentType: 'text/csv; charset=utf-8' }),
+      kv.put('logo', Uint8Array.of(1), { contentType: 'image/png' }),
     ]);
     expect(kvstore('put flag false --json')).toMatchObject({ code: 0, notices: '' });
     expect((await kv.get('flag'))?.value).toBe(false);
-    expect(kvstore('put flag false name b new c')).toMatchObject({
-      code: 0,
-      notices:
-        'kvstore: warning: the type of flag changed from application/json to text/plain. To keep the old type, write the value again with --json\n',
-    });
+    expect(kvstore('put flag true name b new c')).toMatchObject({ code: 0, notices: '' });
+    expect((await kv.get('flag'))?.value).toBe(true);
+    expect((await kv.get('name'))?.contentType).toBe('text/csv; charset=utf-8');
+    for (const unfit of ['flag yes', 'logo text']) {
+      expect(kvstore(`put name c ${unfit}`)).toMatchObject({
+        code: 2,
+        notices: expect.stringContaining('--content-type'),
+      });
+    }
+    expect((await kv.get('name'))?.value).toBe('b');
+    expect(kvstore('put flag yes --content-type text/plain').code).toBe(0);
   });
 
   test('JSON is written, patched and hinted at, and a put without a value is refused', async () => {
@@ -108,11 +115,12 @@ export function testKeys(session: Session): void {
     expect(kvstore('ls --count').out).toBe('0\n');
   });
 
-  test('a key with a line break is one key with -0, and a warning without', async () => {
+  test('a key with a line break is one key with -0, and an error without', async () => {
     await kv.put('tmp/x\nprod', '');
     expect(kvstore('ls tmp/ -0')).toMatchObject({ out: 'tmp/x\nprod\0', notices: '' });
     expect(kvstore('ls tmp/')).toMatchObject({
-      out: 'tmp/x\nprod\n',
+      code: 1,
+      out: '',
       notices: expect.stringMatching(
         /^kvstore: the key "tmp\/x\\nprod" contains a line break.* -0 /,
       ),

@@ -32,7 +32,8 @@ const server = createServer((request, response) => {
       // A watch begins with a listing of one key, and would never end.
       const isListing = /^\/api\/v1\/(?:keys\?|namespaces)/.test(url) && !/limit=1&/.test(url);
       const listing = { entries: [{ key: '300/a', value: 'b' }], count: 1 };
-      response.writeHead(isListing ? 200 : 403, { 'content-type': 'application/json' });
+      const type = isListing ? 'application/json' : 'application/problem+json';
+      response.writeHead(isListing ? 200 : 403, { 'content-type': type });
       response.end(JSON.stringify(isListing ? listing : { code: 'PERMISSION_DENIED', detail: '' }));
     })
     .catch(crash);
@@ -135,7 +136,7 @@ test.each(commands)('%s refuses empty, repeated and unknown arguments', async (n
  * cover them.
  */
 const LATER =
-  /^(watch|lock|import|member can-stop) --|--(progress|no-wait)$|^del --strict$|^backup list --ranges$|^mirror \w+ --(wait|from)$|^index watch --(current|from-revision|latest|count|limit|reverse)$/;
+  /^(watch|lock|import|member can-stop) --|--(progress|no-wait)$|^del --strict$|^env --allow-empty$|^backup list --ranges$|^mirror \w+ --(wait|from)$|^index watch --(current|from-revision|latest|count|limit|reverse)$/;
 /** Combinations in which the first option implies the second. */
 const IMPLIED = /^(put|del) --if-revision 7 --if-exists$/;
 
@@ -212,8 +213,8 @@ test.each([
   ['user set ann --method jwt --new-password-file p', 'cannot be combined with --method jwt'],
   ['user set ann --new-password-file /dev/null', '/dev/null has no password'],
   ['user set ann --new-password-file package.json', 'package.json has more than one line'],
-  ['series delete s --from 1798372800', 'it looks like seconds, so add --time-unit s'],
-  ['series append s 1 --time 1798372800', 'it looks like seconds, so add --time-unit s'],
+  ['series delete s --from 998372800', 'it looks like seconds, so add --time-unit s'],
+  ['series append s 1 --time 998372800', 'it looks like seconds, so add --time-unit s'],
   ['series delete s --from 2027', 'write a full date'],
   ['series delete s --time-zone UTC', '--time-zone has no effect'],
   ['import f --separator tab', '--separator needs --key-column'],

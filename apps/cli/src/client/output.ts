@@ -4,7 +4,8 @@
  */
 import { once } from 'node:events';
 import { UsageError } from '@kvstore/config';
-import { escapeControls, escapeControlsInLines, notice } from '../terminal.ts';
+import { CommandError } from '../command-error.ts';
+import { escapeControls, escapeControlsInLines } from '../terminal.ts';
 
 export type Row = Readonly<Record<string, unknown>>;
 
@@ -102,21 +103,18 @@ export class Output {
   }
 
   /**
-   * Prints keys, each followed by `separator`. A pipe gets them unescaped, with a warning if a key
-   * contains the separator.
+   * Prints keys, each followed by `separator`. A pipe gets them unescaped, so a key that contains
+   * the separator ends the command: the next program would act on other keys.
    */
   async printKeys(keys: AsyncIterable<string>, separator: '\n' | '\0'): Promise<void> {
     const { isTTY } = process.stdout;
-    let hasWarned = false;
     for await (const part of batchesOf(keys)) {
-      const ambiguousKey =
-        isTTY || hasWarned ? undefined : part.find((key) => key.includes(separator));
+      const ambiguousKey = isTTY ? undefined : part.find((key) => key.includes(separator));
       if (ambiguousKey !== undefined) {
-        hasWarned = true;
         const [what, remedy] =
           separator === '\n' ? ['line break', '-0 or -o json'] : ['NUL', '-o json'];
-        notice(
-          `the key ${JSON.stringify(ambiguousKey)} contains a ${what} and reads as several keys: use ${remedy} in scripts`,
+        throw new CommandError(
+          `the key ${JSON.stringify(ambiguousKey)} contains a ${what} and would read as several keys: use ${remedy}`,
         );
       }
       await this.write((isTTY ? part.map(escapeControls) : part).join(separator) + separator);

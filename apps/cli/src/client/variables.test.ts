@@ -1,5 +1,5 @@
 import { Entry } from '@kvstore/client';
-import { variablesOf, prefixWarningsOf } from './commands/programs.ts';
+import { variablesOf } from './commands/programs.ts';
 
 const entry = (key: string, value = key) => new Entry({ key, value });
 
@@ -29,16 +29,6 @@ test('two keys with the same variable name, and data that a variable cannot hold
   await expect(variablesOf('', [bytes])).rejects.toThrow('a is binary');
 });
 
-test.each([
-  ['app/', [], 'there are no keys below "app/"'],
-  ['app/', ['app/'], 'there are no keys below "app/"'],
-  ['app/', ['app/a', 'app/-'], 'app/- is left out'],
-  ['app/', ['app/a', 'app/b/c'], undefined],
-  ['app_', ['app_a'], undefined],
-  ['', ['a', 'b/c'], undefined],
-])('the prefix %j with the keys %j warns: %s', (prefix, keys, warning) => {
-  const entries = keys.map((key) => entry(key));
-  expect(prefixWarningsOf(prefix, entries)).toEqual(
-    warning ? [expect.stringContaining(warning)] : [],
-  );
+test('a key that gives no name is refused', async () => {
+  await expect(variablesOf('app/', [entry('app/-')])).rejects.toThrow('app/- gives no name');
 });

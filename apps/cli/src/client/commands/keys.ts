@@ -7,7 +7,7 @@ import {
   parseWholeNumber,
 } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
-import type { Entry, KvClient, PutOptions, WriteConditions, Written } from '@kvstore/client';
+import type { Entry, PutOptions, WriteConditions } from '@kvstore/client';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
@@ -16,6 +16,7 @@ import { failAfter, throwIfAnyFailed } from '../partial-failure.ts';
 import { durationOf } from '../session.ts';
 import { validatedJson, decompressedStream, readValue, VALUE_HELP } from '../values.ts';
 import { lacksMergePatch } from './earlier-release.ts';
+import { type TypedValue, withKeptType } from './kept-type.ts';
 
 const VERSION_CONDITIONS: Options = {
   'if-revision': { value: 'N', text: 'only if the key was last written at this revision' },
@@ -130,12 +131,16 @@ const put: ClientCommand = {
       throw new UsageError('only one value can come from standard input');
     }
     const options = putOptionsOf(given);
-    const type = options.contentType;
     const keys = words.filter((_word, i) => i % 2 === 0);
     const values = await Promise.all(
-      keys.map(async (key, i) => {
+      keys.map(async (key, i): Promise<TypedValue> => {
         const value = await readValue(words[2 * i + 1] as string);
-        return given.has('json') ? validatedJson(value, `the value of ${key}`) : value;
+        const type = options.contentType;
+        if (type === undefined) return withKeptType(kv, key, value);
+        return {
+          value: given.has('json') ? validatedJson(value, `the value of ${key}`) : value,
+          type,
+        };
       }),
     );
     // The keys whose values look like JSON but were written without a content type. The writes
@@ -143,14 +148,12 @@ const put: ClientCommand = {
     const jsonLikeKeys: string[] = [];
     const written = await Promise.allSettled(
       keys.map(async (key, i): Promise<Row> => {
-        const value = values[i] as string | Uint8Array;
+        const { value, type } = values[i] as TypedValue;
         // Send bytes, because a string with a JSON content type would be encoded as a JSON string.
-        const isTextWithType = type !== undefined && typeof value === 'string';
-        const result = await kv.put(key, isTextWithType ? Buffer.from(value) : value, options);
-        const storedType =
-          type ?? (typeof value === 'string' ? 'text/plain' : 'application/octet-stream');
-        const hasWarned = await warnOfNewType(kv, key, storedType, result);
-        if (!hasWarned && type === undefined && looksLikeJson(value)) jsonLikeKeys.push(key);
+        const result = await (type === undefined
+          ? kv.put(key, value, options)
+          : kv.put(key, Buffer.from(value), { ...options, contentType: type }));
+        if (type === undefined && looksLikeJson(value)) jsonLikeKeys.push(key);
         return { key, version: result.version, revision: result.revision };
       }),
     );
@@ -177,36 +180,6 @@ function putOptionsOf(given: Arguments): PutOptions {
     ...(given.has('tag') && { tags: tagsOf(given.all('tag')) }),
     ...(type !== undefined && { contentType: type }),
   };
-}
-
-/**
- * Warns if a write has changed the content type, and returns whether it warned. The change matters
- * because programs decode a value by its type: `false` stored as text instead of JSON is read as
- * the string "false", which is truthy.
- *
- * The old type is read from history after the write. That way a new key needs no extra request, and
- * a concurrent write cannot distort the comparison. A user who may not read the old version gets no
- * warning.
- */
-async function warnOfNewType(
-  kv: KvClient,
-  key: string,
-  type: string,
-  written: Written,
-): Promise<boolean> {
-  if (written.version === 1) return false;
-  const options = { revision: written.revision - 1, omitLarge: true, retry: false };
-  const replaced = await kv.get(key, options).catch(() => undefined);
-  if (replaced === undefined) return false;
-  const [oldType, newType] = [replaced.contentType, type].map((each) =>
-    each.split(';')[0]?.trim().toLowerCase(),
-  );
-  if (oldType === newType) return false;
-  const flag = oldType === JSON_TYPE ? '--json' : `--content-type ${oldType}`;
-  notice(
-    `warning: the type of ${key} changed from ${oldType} to ${newType}. To keep the old type, write the value again with ${flag}`,
-  );
-  return true;
 }
 
 /**

@@ -3,7 +3,6 @@ import { type Arguments, type Options, UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import { type Entry, type KvClient, KvError, millisecondsOf } from '@kvstore/client';
 import { isLinux } from '@kvstore/system';
-import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import type { ProgramExit, RunOptions } from '../programs/run-program.ts';
@@ -29,12 +28,21 @@ const env: ClientCommand = {
   details:
     "A PREFIX that ends with a letter or digit is a folder: app means app/. The name of a variable is the part of the key after PREFIX, in capitals; characters other than letters, digits and _ become _. Below app/, the key app/db/url is DB_URL. Two keys that map to the same name are an error. The key PREFIX itself is left out. Signals are forwarded to the program, and the command exits with the program's exit code.",
   wordsAllowedEmpty: () => ['PREFIX'],
-  async run({ kv }, { words: [typedPrefix = ''], program }) {
+  options: { 'allow-empty': { text: 'start the program even if PREFIX has no keys' } },
+  async run({ kv }, given) {
+    const {
+      words: [typedPrefix = ''],
+      program,
+    } = given;
     const prefix = /[\p{L}\p{M}\p{N}]$/u.test(typedPrefix) ? `${typedPrefix}/` : typedPrefix;
     const entries = await Array.fromAsync(kv.list(prefix, { omitLarge: true }));
     if (entries.length === 0 && prefix !== typedPrefix) await refuseOtherSeparator(kv, typedPrefix);
     const variables = await variablesOf(prefix, entries);
-    for (const warning of prefixWarningsOf(prefix, entries)) notice(warning);
+    if (Object.keys(variables).length === 0 && !given.has('allow-empty')) {
+      throw new CommandError(
+        `there are no keys below ${JSON.stringify(prefix)}, so the program was not started. Check the prefix and the namespace, or add --allow-empty`,
+      );
+    }
     try {
       process.exitCode = (await runProgram(program, { env: variables })).exitCode;
     } catch (error) {
@@ -71,20 +79,6 @@ async function refuseOtherSeparator(kv: KvClient, folder: string): Promise<void>
   }
 }
 
-/** Returns a warning if no key has the prefix, or if a key yields no variable name. */
-export function prefixWarningsOf(prefix: string, entries: readonly Entry[]): readonly string[] {
-  const suffixes = entries
-    .map(({ key }) => key.slice(prefix.length))
-    .filter((suffix) => suffix !== '');
-  if (suffixes.length === 0) {
-    return [`there are no keys below ${JSON.stringify(prefix)}, so no variables are set`];
-  }
-  const namelessSuffix = suffixes.find((suffix) => variableNameOf(suffix) === '');
-  return namelessSuffix === undefined
-    ? []
-    : [`${prefix}${namelessSuffix} is left out: it does not map to a variable name`];
-}
-
 /** The Linux limit for `NAME=value`, including the terminating NUL. */
 const VARIABLE_BYTES_MAX = isLinux() ? 131_072 : Infinity;
 
@@ -96,7 +90,9 @@ export async function variablesOf(
   const variables: Record<string, string> = {};
   for (const entry of entries) {
     const name = variableNameOf(entry.key.slice(prefix.length));
-    if (name === '') continue;
+    if (entry.key === prefix) continue;
+    if (name === '')
+      throw new CommandError(`${entry.key} gives no name for a variable: rename or delete the key`);
     const otherKey = keyByVariable.get(name);
     if (otherKey !== undefined) {
       throw new CommandError(`${otherKey} and ${entry.key} would both be the variable ${name}`);
