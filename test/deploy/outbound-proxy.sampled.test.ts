@@ -88,7 +88,7 @@ jwt:
   issuer: ${far.url('jwks')}
   keys: ${far.url('jwks')}
   audience: kvstore
-  group_roles: [{ group: staff, roles: [admin] }]
+  group_roles: [{ group: staff, roles: [admin], namespaces: ['*'] }]
 roles: [{ name: admin, permissions: ['kvstore:*', 'cluster:*', 'backup:*'] }]
 audit: { key_file: ${key}, events: [data_access], destinations: [{ type: webhook, url: '${far.url('audit')}' }] }
 encryption: { kms: { key: key, endpoint: '${far.url('kms')}' } }

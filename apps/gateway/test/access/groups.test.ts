@@ -22,9 +22,9 @@ const { publicKey, privateKey } = generateKeyPairSync('ed25519');
 const JWT = { jwtIssuer: ['issuer'], jwtAudience: 'kvstore', jwtKeys: join(folder.path, 'keys') };
 writeFileSync(JWT.jwtKeys, JSON.stringify({ keys: [publicKey.export({ format: 'jwk' })] }));
 const jwtGroupRoles = [
-  { group: 'ops', roles: ['admin'] },
-  { group: 'dev', roles: ['app'] },
-  { group: 'new', roles: ['later'] },
+  { group: 'ops', roles: ['admin'], namespaces: ['*'] },
+  { group: 'dev', roles: ['app'], namespaces: ['*'] },
+  { group: 'new', roles: ['later'], namespaces: ['*'] },
 ];
 const ROLES = [
   { name: 'admin', permissions: ['kvstore:*', 'cluster:*'] },
@@ -154,8 +154,8 @@ test('a user of the store takes precedence over groups, in every spelling of its
       `ldap://127.0.0.1:${slapd.port}`,
     ];
     const ldapGroupRoles = [
-      { group: ops, roles: ['admin'] },
-      { group: dev, roles: ['app'] },
+      { group: ops, roles: ['admin'], namespaces: ['*'] },
+      { group: dev, roles: ['app'], namespaces: ['*'] },
     ];
     const authenticator = await start({
       ldapUrl,
@@ -192,10 +192,14 @@ test.each<[Settings, string]>([
   [{ ldapGroupRoles: jwtGroupRoles }, 'ldap has no url'],
   [{ ...JWT, jwtGroupsClaim: 'roles' }, 'no group_roles'],
   [{ ...JWT, jwtGroupRoles: [{ group: 'a', role: 'b' }] }, 'has the unknown field role'],
-  [{ ...JWT, jwtGroupRoles: [{ group: 7, roles: ['b'] }] }, 'needs a group'],
+  [{ ...JWT, jwtGroupRoles: [{ group: 7, roles: ['b'], namespaces: ['*'] }] }, 'needs a group'],
+  [{ ...JWT, jwtGroupRoles: [{ group: 'a', roles: ['b'] }] }, 'needs namespaces'],
   [{ ...JWT, jwtGroupRoles: [{ group: 'a', roles: 'b' }] }, 'needs roles'],
   [{ ...JWT, jwtGroupRoles: [{ group: 'a', roles: ['b'], namespaces: [] }] }, 'needs namespaces'],
-  [{ ...JWT, jwtGroupRoles: [{ group: 'a', roles: ['b'], watches: '1' }] }, 'has watches "1"'],
+  [
+    { ...JWT, jwtGroupRoles: [{ group: 'a', roles: ['b'], watches: '1', namespaces: ['*'] }] },
+    'has watches "1"',
+  ],
   [{ guestRoles: ['app'] }, 'guest needs namespaces'],
   [{ guestRoles: ['app'], guestNamespaces: ['*'] }, 'guest needs namespaces'],
   [{ guestWatches: 1 }, 'guest needs roles'],

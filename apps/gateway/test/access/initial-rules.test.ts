@@ -50,7 +50,7 @@ test.each([
   ['TLS turned off', { tlsEnabled: 'false' }, 'without tls.enabled'],
   [
     'groups and no administrator',
-    { users: [], jwtGroupRoles: [{ group: 'a', roles: ['app'] }] },
+    { users: [], jwtGroupRoles: [{ group: 'a', roles: ['app'], namespaces: ['*'] }] },
     'no user or group',
   ],
   ['no issuer', { users: [{ ...ann, auth_method: 'jwt' }] }, 'without jwt.issuer'],

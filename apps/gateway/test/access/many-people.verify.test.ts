@@ -8,7 +8,13 @@ import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 const MiB = 2 ** 20;
 const PIPELINED = 100;
 
-const EVERYBODY = { group: '*', roles: ['member'], requests_per_second: 100, watches: 1 };
+const EVERYBODY = {
+  group: '*',
+  roles: ['member'],
+  requests_per_second: 100,
+  watches: 1,
+  namespaces: ['*'],
+};
 const MEMBER = { name: 'member', permissions: [], claim_permissions: ['kvstore:*:users/${sub}/*'] };
 
 const payloadOf = (sub: string) => Buffer.from(JSON.stringify({ sub })).toString('base64url');

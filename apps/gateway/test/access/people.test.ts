@@ -93,10 +93,10 @@ test('users of the store have claims too, and no JWT gets the folder of a passwo
   );
 });
 
-test('each mapping gives its roles in its own namespaces, and one without any gets a warning', async () => {
+test('each mapping gives its roles in its own namespaces', async () => {
   const shop = { group: 'shop', roles: ['cards'], namespaces: ['shop'] };
   const all = { group: 'all', roles: ['cards'], namespaces: ['*'] };
-  await start({ jwtGroupRoles: [EVERYBODY, shop, all, { group: 'vague', roles: ['cards'] }] });
+  await start({ jwtGroupRoles: [EVERYBODY, shop, all] });
   await store.setRole('cards', 'kvstore:*:cards/*');
   const ann = await person('ann', { groups: ['shop'] });
   await ann.namespace('shop').put('cards/1', 'v');
@@ -104,9 +104,6 @@ test('each mapping gives its roles in its own namespaces, and one without any ge
   await expect(ann.namespace('shop').get('users/ann/1')).rejects.toMatchObject(DENIED);
   await expect(ann.namespace('new').put('cards/1', 'v')).rejects.toMatchObject(DENIED);
   await (await person('bob', { groups: ['all'] })).namespace('new').put('cards/1', 'v');
-  expect(store.gateway.logged.filter((line) => !line.includes('do not exist'))).toEqual([
-    expect.stringMatching(/roles of \W+vague\W+ in every namespace/),
-  ]);
 });
 
 test('limits apply to each person across tokens and changes of the rules, and for all guests together', async () => {

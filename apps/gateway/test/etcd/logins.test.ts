@@ -120,7 +120,7 @@ describe('a JWT', () => {
   beforeEach(() => {
     const jwtKeys = join(directory.path, 'keys');
     writeFileSync(jwtKeys, JSON.stringify({ keys: [publicKey.export({ format: 'jwk' })] }));
-    const jwtGroupRoles = [{ group: 'dev', roles: ['app'] }];
+    const jwtGroupRoles = [{ group: 'dev', roles: ['app'], namespaces: ['*'] }];
     return start('jwt', { jwtIssuer: ['issuer'], jwtAudience: 'kvstore', jwtKeys, jwtGroupRoles });
   });
 
@@ -156,8 +156,8 @@ describe('a JWT', () => {
     stops.push(() => slapd.stop());
     ldapUrl = `ldap://127.0.0.1:${slapd.port}`;
     const ldapGroupRoles = [
-      { group: ops, roles: ['admin'] },
-      { group: dev, roles: ['app'] },
+      { group: ops, roles: ['admin'], namespaces: ['*'] },
+      { group: dev, roles: ['app'], namespaces: ['*'] },
     ];
     await start('ldap', { ldapUrl, ldapUserDn: `uid={username},${PEOPLE}`, ldapGroupRoles });
   });

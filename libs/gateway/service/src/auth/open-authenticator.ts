@@ -5,7 +5,7 @@ import type { GatewayThread, Shutdown } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { reloadOnChange, SecretMonitor } from '@kvstore/process';
 import type { Access } from '../access/access.ts';
-import { type LoginConfig, type Logins, loginsOf } from '../access/logins.ts';
+import { type LoginConfig, loginsOf } from '../access/logins.ts';
 import type { Authenticator } from './authenticator.ts';
 import { GatewayAuthenticator } from './gateway-authenticator.ts';
 import { openVerifiers, type VerifierConfig } from './open-verifiers.ts';
@@ -41,22 +41,7 @@ export async function openAuthenticator(
     const { shareVerifiers } = await import('../threads/shared-verifiers.ts');
     verifiers = await shareVerifiers(thread, open);
   }
-  warnOfUnscopedGroups(logins, parts.log);
   return new GatewayAuthenticator({ access, tokens, verifiers, logins });
-}
-
-function warnOfUnscopedGroups({ groupRoles }: Logins, log: EventLog): void {
-  for (const [source, mappings] of Object.entries(groupRoles)) {
-    const groups = [...mappings].flatMap(([group, ofGroup]) =>
-      ofGroup.every(({ namespaces }) => namespaces) ? [] : group,
-    );
-    if (groups.length === 0) continue;
-    log.event(
-      'warn',
-      `${source}.group_roles gives the roles of ${JSON.stringify(groups)} in every namespace, including new ones without a quota, schema or rate limit`,
-      { remedy: 'add namespaces to these groups, or namespaces: ["*"] if this is intended' },
-    );
-  }
 }
 
 async function openTokenAuthenticator(

@@ -72,7 +72,7 @@ export const authOptions = {
     ...optionalRow(
       'jwt_group_roles',
       mappingList,
-      'Roles for people who are not users of the store, by the groups in their token: a list of `{group, roles}`, optionally with `namespaces`, limits for each person, and `claims` that the token must or must not have. The group `*` matches every valid token. Setting it turns on authentication. Unset: only users of the store can log in.',
+      'Roles for people who are not users of the store, by the groups in their token: a list of `{group, roles, namespaces}`, optionally with limits for each person, and `claims` that the token must or must not have. The group `*` matches every valid token. Setting it turns on authentication. Unset: only users of the store can log in.',
     ),
     ...inSection('jwt', 'group_roles'),
   },
@@ -112,7 +112,7 @@ export const authOptions = {
     ...optionalRow(
       'ldap_group_roles',
       mappingList,
-      'Roles for people who are not users of the store, by their groups in the directory: a list of `{group, roles}`, each group as a DN, optionally with `namespaces` and limits for each person. Setting it turns on authentication. Unset: only users of the store can log in.',
+      'Roles for people who are not users of the store, by their groups in the directory: a list of `{group, roles, namespaces}`, each group as a DN, optionally with limits for each person. Setting it turns on authentication. Unset: only users of the store can log in.',
     ),
     ...inSection('ldap', 'group_roles'),
   },

@@ -1,7 +1,7 @@
 import type { Claims } from '@kvstore/identity';
 import { mapUser, readGroupRoles } from './group-roles.ts';
 
-const MEMBERS = { group: '*', roles: ['member'] };
+const MEMBERS = { group: '*', roles: ['member'], namespaces: ['*'] };
 
 function rolesFor(claims: object, token: Readonly<Record<string, unknown>>): readonly string[] {
   const ofToken: Claims = (name) => ({ value: token[name] });

@@ -93,7 +93,7 @@ export function readGroupRoles(
     if (earlier.some((each) => isDeepStrictEqual(each.claims, claims)))
       throw configError(`repeats the group ${group}`);
     if (!isListOf(roles, isRoleName)) throw configError('needs roles, as a list of role names');
-    if (namespaces !== undefined && !isListOf(namespaces, isNamespaceOrWildcard)) {
+    if (!isListOf(namespaces, isNamespaceOrWildcard)) {
       throw configError('needs namespaces as a list of their names, or ["*"] for all');
     }
     const fault = limitsFault(limits);
