@@ -4,7 +4,7 @@
 # `docker compose down` keeps the data, `down --volumes` removes it. Secrets are generated once, into
 # a volume, by the first service. Ports are published to this machine only.
 # Ports, CORS and a token come from `.env`: see .env.example.
-name: kvstore
+# The cluster has the name of this folder, so that another checkout has its own.
 
 x-environment: &environment
   KVSTORE_CLUSTER: compose
@@ -286,10 +286,13 @@ services:
       - '127.0.0.1:${KVSTORE_GATEWAY_3_METRICS_PORT-2114}:2112'
 
   # Starts with COMPOSE_PROFILES=backups in `.env`.
-  # A volume on the same disk does not outlive it: mount a folder of another machine at /backups.
+  # The backups are in a folder, which `down --volumes` keeps. To outlive this disk, mount one of another machine at /backups.
   backup-1:
     <<: *service
     profiles: ['backups']
+    depends_on:
+      <<: *after-nats
+      backups-folder: { condition: service_completed_successfully }
     command: ['apps/backup/dist/main.js']
     environment:
       <<: [*environment, *level-limit]
@@ -297,7 +300,17 @@ services:
       KVSTORE_BACKUP_FOLDER: /backups
       KVSTORE_NATS_USER: backup-backup-1
       KVSTORE_NATS_PASSWORD_FILE: /secrets/nats/backup-backup-1
-    volumes: ['secrets:/secrets:ro', 'backup-1:/data', 'backups:/backups']
+    volumes: ['secrets:/secrets:ro', 'backup-1:/data', './compose-backups:/backups']
+  # Docker creates the folder for root.
+  backups-folder:
+    <<: *image
+    profiles: ['backups']
+    user: root
+    healthcheck: { disable: true }
+    entrypoint: ['sh', '-c', 'chown -R node /backups && chmod 700 /backups']
+    depends_on:
+      secrets: { condition: service_completed_successfully }
+    volumes: ['./compose-backups:/backups']
 
   # A NestJS microservice that prints every change. It starts with COMPOSE_PROFILES=consumer in `.env`.
   # Its source is clients/typescript/examples/nest-consumer.ts.
@@ -321,7 +334,6 @@ volumes:
   node-2:
   node-3:
   backup-1:
-  backups:
   nats-1:
   nats-2:
   nats-3:

@@ -189,9 +189,11 @@ describe('the Compose files', () => {
   test('a .env with other names still starts, with a warning', () => {
     write(
       '.env',
-      `KVSTORE_OWN=1\nOTEL_SERVICE_NAME=a\nNODE_OPTIONS=--require absent\nKVSTORE_AUTH_TOKEN='${TOKEN}'`,
+      `KVSTORE_USER=a\nOTEL_SERVICE_NAME=a\nNODE_OPTIONS=--require absent\nKVSTORE_AUTH_TOKEN='${TOKEN}'`,
     );
-    const stderr = expect.stringMatching(/KVSTORE_OWN in .env has no effect.*OTEL_SERVICE_NAME/s);
+    const stderr = expect.stringMatching(
+      /^kvstore: warning: OTEL_SERVICE_NAME in .env has no effect/,
+    );
     expect(runFirstService()).toEqual({ status: 0, stderr, token: TOKEN });
   });
 

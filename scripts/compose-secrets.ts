@@ -17,7 +17,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { checkOverlays, overlaysOf } from './compose-protection.ts';
-import { checkSettings, unknownSettings } from './compose-settings.ts';
+import { checkSettings, ignoredSettings } from './compose-settings.ts';
 
 const SECRET_BYTES = 32;
 const USER = /user: "([^"]+)", password: \$(\w+)/g;
@@ -87,9 +87,9 @@ if (process.argv[1] === import.meta.filename) {
     ...checkOverlays(process.env, earlierOverlays.match(/.+/g) ?? []),
   ];
   for (const fault of faults) process.stderr.write(`kvstore: CONFIGURATION: ${fault}\n`);
-  for (const name of unknownSettings(process.env)) {
+  for (const name of ignoredSettings(process.env)) {
     process.stderr.write(
-      `kvstore: warning: ${name} in .env has no effect, unless your override file uses it. .env.example lists the settings.\n`,
+      `kvstore: warning: ${name} in .env has no effect, unless your override file uses it.\n`,
     );
   }
   if (faults.length > 0) process.exit(1);

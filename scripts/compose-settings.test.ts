@@ -1,5 +1,5 @@
 import { tokensIn } from '@kvstore/std';
-import { checkSettings, unknownSettings } from './compose-settings.ts';
+import { checkSettings } from './compose-settings.ts';
 
 test.each(['', '0', '65536', '8080-8082', '0.0.0.0:8080', '1e3', 'http'])(
   'the port "%s" is refused',
@@ -28,7 +28,9 @@ test('a token is accepted exactly when a gateway accepts it', () => {
   }
 });
 
-test('variables of the image and of other programs pass, and options without effect are named', () => {
-  expect(unknownSettings({ KVSTORE_DATA_DIR: '/data', COMPOSE_PROFILES: 'backups' })).toEqual([]);
-  expect(unknownSettings({ KVSTORE_DATA_DIR: '/srv', kvstore_http_port: '80' })).toHaveLength(2);
+test('variables of the image and of clients pass, and options without effect are refused', () => {
+  const others = { KVSTORE_DATA_DIR: '/data', COMPOSE_PROFILES: 'backups', KVSTORE_USER: 'ann' };
+  expect(checkSettings(others)).toEqual([]);
+  const slips = { KVSTORE_DATA_DIR: '/srv', kvstore_http_port: '80', KVSTORE_AUTH_TOKN: 'a' };
+  expect(checkSettings(slips)).toHaveLength(3);
 });

@@ -6,6 +6,9 @@ export type Variables = Readonly<Record<string, string | undefined>>;
 
 const PORT_NAME = /^KVSTORE_(GATEWAY_[23]_)?(HTTP|GRPC|METRICS)_PORT$/;
 const NODE_NAME = /^KVSTORE_NODE_([123])$/;
+/** A client in the same folder may read these from `.env`. */
+const CLIENT_NAME =
+  /^KVSTORE_(ENDPOINTS|NAMESPACE|USER|PASSWORD|(TOKEN|PASSWORD|CA|CERT|KEY)_FILE)$/;
 /** deploy/nats/nats.conf has the users of these names. */
 export const NODE_SUFFIXES = ['', 'b', 'c', 'd'];
 const OTHER_NAMES = [
@@ -32,17 +35,24 @@ export function checkSettings(variables: Variables): readonly string[] {
   });
 }
 
-/** These names get a warning, not an error: an override file or another program may use them. */
-export function unknownSettings(variables: Variables): readonly string[] {
-  return Object.keys(variables).filter((name) => {
-    const isSetByImage = name === 'KVSTORE_DATA_DIR' && variables[name] === '/data';
-    const isKnown =
-      isSetByImage || PORT_NAME.test(name) || NODE_NAME.test(name) || OTHER_NAMES.includes(name);
-    return /^(KVSTORE|OTEL)_/i.test(name) && !isKnown;
-  });
+/** OTEL_ names get only a warning: they are often meant for another program. */
+export function ignoredSettings(variables: Variables): readonly string[] {
+  return Object.keys(variables).filter((name) => name.startsWith('OTEL_'));
+}
+
+function isUnknown(name: string, value: string): boolean {
+  const isSetByImage = name === 'KVSTORE_DATA_DIR' && value === '/data';
+  const isKnown = [PORT_NAME, NODE_NAME, CLIENT_NAME].some((pattern) => pattern.test(name));
+  return /^KVSTORE_/i.test(name) && !isSetByImage && !isKnown && !OTHER_NAMES.includes(name);
 }
 
 function faultOf(name: string, value: string): string | undefined {
+  if (isUnknown(name, value)) {
+    return (
+      'is not a setting of .env, and would have no effect. .env.example lists the settings. Other options belong ' +
+      'in docker-compose.override.yml, and a variable for that file needs a name without KVSTORE_.'
+    );
+  }
   if (name === 'KVSTORE_AUTH_TOKEN') {
     if (TOKEN.test(value)) return undefined;
     return (

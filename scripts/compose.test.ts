@@ -56,7 +56,7 @@ const { services, volumes } = parse(
   { merge: true, maxAliasCount: -1 },
 ) as Compose;
 const apps = Object.entries(services).filter(
-  ([name]) => !/^(nats-|secrets|init|consumer)/.test(name),
+  ([name]) => !/^(nats-|secrets|init|consumer|backups-folder)/.test(name),
 );
 const NODES = ['node-1', 'node-2', 'node-3'];
 
@@ -107,6 +107,7 @@ test('the default is three nodes, three nats-servers and a gateway, and other se
     'init',
     ...numbered('gateway'),
     'backup-1',
+    'backups-folder',
     'consumer',
   ]);
   const asked = apps.filter(([, { profiles }]) => profiles !== undefined).map(([name]) => name);
@@ -147,7 +148,7 @@ test('both processes of a node, and only they, share its volume', () => {
   for (const [name, { volumes: mounted }] of apps) {
     const own = {
       [SenderRole.gateway]: [],
-      [SenderRole.backup]: [`${name}:/data`, 'backups:/backups'],
+      [SenderRole.backup]: [`${name}:/data`, './compose-backups:/backups'],
       [SenderRole.consensus]: [`${nameOf(name)}:/data`],
       [SenderRole.storage]: [`${nameOf(name)}:/data`],
     };
@@ -178,7 +179,8 @@ test('every mount is a declared volume or a file of the repository', () => {
     service.volumes.map((mount) => mount.split(':')[0] as string),
   );
   for (const source of sources) {
-    if (source.startsWith('./')) expect(existsSync(join(root, source))).toBe(true);
+    if (source === './compose-backups') expect(read('.gitignore')).toContain('/compose-backups/');
+    else if (source.startsWith('./')) expect(existsSync(join(root, source))).toBe(true);
     else expect(Object.keys(volumes)).toContain(source);
   }
   expect([...new Set(sources.filter((source) => !source.startsWith('./')))].sort()).toEqual(

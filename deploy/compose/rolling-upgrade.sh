@@ -25,9 +25,9 @@ can_stop() {
     kvstore member can-stop "$node" --wait "${CAN_STOP_WAIT-5m}" </dev/null
 }
 
-# The two services that exit are replaced as well, or the next `up` would restart all that depends on them.
+# The services that exit are replaced as well, or the next `up` would restart all that depends on them.
 docker compose up --exit-code-from secrets secrets
-for service in $(matching '^certificates$'); do
+for service in $(matching '^(certificates|backups-folder)$'); do
   docker compose rm --force "$service"
 done
 # `init` comes before the members, because it has the `kvstore` that asks, and that of 0.3.0 lacks the command.

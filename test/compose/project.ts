@@ -1,6 +1,6 @@
 /** A copy of the checkout in which a test runs `docker compose`. A developer's own `.env` and override file stay out of it. */
 import { type ChildProcessWithoutNullStreams, execFileSync, spawnSync } from 'node:child_process';
-import { appendFileSync, cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
+import { appendFileSync, cpSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePort, needs } from '@kvstore/testing';
 import { root } from '../support/node-process.ts';
@@ -27,6 +27,7 @@ const DEFAULT_PORTS = { HTTP: 8080, GRPC: 9090, METRICS: 2112 };
 const GATEWAY_PREFIXES = ['KVSTORE', 'KVSTORE_GATEWAY_2', 'KVSTORE_GATEWAY_3'];
 /** No build reads these folders. */
 const NOT_COPIED = ['test', 'bench'];
+const KEPT_BY_GIT = ['.env', 'compose-backups'];
 
 export class Project {
   readonly name: string;
@@ -40,12 +41,12 @@ export class Project {
   private constructor(engine: Engine, name: string) {
     this.#engine = engine;
     this.name = name;
+    mkdirSync(this.path);
   }
 
   /** A project with its own name, image tag and ports, so it may run beside a developer's cluster. */
   static async isolated(engine: Engine): Promise<Project> {
     const project = new Project(engine, uniqueName());
-    project.#shell['COMPOSE_PROJECT_NAME'] = project.name;
     project.#shell['KVSTORE_IMAGE'] = project.name;
     for (const [i, prefix] of GATEWAY_PREFIXES.entries()) {
       for (const [protocol, first] of Object.entries(DEFAULT_PORTS)) {
@@ -73,14 +74,15 @@ export class Project {
     return project;
   }
 
+  /** Compose names a project after its folder. */
   get path(): string {
-    return this.#folder.path;
+    return join(this.#folder.path, this.name);
   }
 
   /** Replaces the files by those of the working tree, as `git pull` does. */
   pull(): void {
     for (const name of readdirSync(this.path)) {
-      if (name !== '.env') rmSync(join(this.path, name), { recursive: true });
+      if (!KEPT_BY_GIT.includes(name)) rmSync(join(this.path, name), { recursive: true });
     }
     const list = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
     const excluded = [...NOT_COPIED, 'docker-compose.override.yml'].map((path) => `:!${path}`);
@@ -197,6 +199,16 @@ export class Project {
   async remove(): Promise<void> {
     try {
       await this.compose('--profile=*', 'down', '--volumes', '--remove-orphans', '--timeout=0');
+      // The backups belong to the containers' user.
+      const asRoot = ['--rm', '--user=0', `--volume=${this.path}:/checkout`, '--entrypoint=rm'];
+      await this.#engine.run([
+        'docker',
+        'run',
+        ...asRoot,
+        this.name,
+        '-rf',
+        '/checkout/compose-backups',
+      ]);
       await this.#engine.run(['docker', 'image', 'rm', this.name]);
     } finally {
       this.#folder.remove();
