@@ -105,8 +105,9 @@ below, which is refused: set \`enableServiceLinks: false\` in the pod's spec, or
 The file and secret files are UTF-8, or UTF-16 with a byte-order mark; one line break at the end is not part of a secret.
 A path that begins with \`~/\` is below the home folder, wherever it is written; \`~user\` and \`$HOME\` are refused. A
 folder in the working directory that is really called \`~\` or so goes first, and the start says that it is used.
+The file also takes an option of a section by the name of its flag, as in \`backup_folder\` for \`backup.storage.folder\`.
 Several values are one text with commas, in the file a list too; \`*\` needs quotes there.
-Sizes take units (\`64MB\`, \`64MiB\`), durations are \`<integer>(ms|s|m|h|d)\`.
+Sizes take units, which are powers of 1024 (\`64MB\`, \`1.5GiB\`), durations are \`<integer>(ms|s|m|h|d)\`.
 
 \`\`\`yaml
 # kvstore.yaml

@@ -65,6 +65,16 @@ test('one node backs itself up, encrypted, and continues after a restart', async
     stderr: expect.stringContaining('20260101T000000Z-1') as string,
   });
   expect(await node.stop()).toBe(0);
+
+  for (const [kept, remedy] of [
+    [{}, 'KVSTORE_BACKUP_TYPE=none'],
+    [{ KVSTORE_BACKUP_FOLDER: folder }, 'backup_encryption to none'],
+  ] as const) {
+    const refused = await NodeProcess.startFails({ dataDir: directory.path, env: kept });
+    expect(refused.output).toContain(remedy);
+  }
+  node = await NodeProcess.start({ dataDir: directory.path, env: { KVSTORE_BACKUP_TYPE: 'none' } });
+  expect(await node.stop()).toBe(0);
 });
 
 longTest()('a missing destination is reported, and backups resume when it is back', async () => {

@@ -255,6 +255,7 @@ async function configOf(manifests: readonly Manifest[]): Promise<Config> {
     [{ mesh: 'linkerd' }, /mesh.*istio/],
     [{ nodeNames: ['a', 'b', 'a'] }, /nodeNames/],
     [{ nodeNames: ['a', 'b'] }, /List one name for each pod/],
+    [{ config: { backup_folder: '/tmp' } }, /config.backup_folder has a flat name/],
     [{ config: { peers: [] } }, /config.peers .* Set replicas and nodeNames/],
     [{ config: { tls: { enabled: false } } }, /Set tls.clients/],
     [{ config: { backup: { node: 'node-4' } } }, /Name one of node-1 node-2 node-3/],

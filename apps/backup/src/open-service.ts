@@ -30,6 +30,7 @@ import {
   withRestored,
 } from '@kvstore/backup';
 import { type ClusterClient, type GetRequest, reportWork } from '@kvstore/cluster-client';
+import { BACKUP_CLAIM_FILE } from '@kvstore/config';
 import {
   clusterTagOf,
   type FrameCodec,
@@ -136,7 +137,7 @@ export async function openService(
     keys: settings.keys,
     archive: context.archive,
     registry: clusterRegistry(context.client, clusterId),
-    savedClaimPath: join(context.dataPath, 'history.json'),
+    savedClaimPath: join(context.dataPath, BACKUP_CLAIM_FILE),
     location: `${hostname()}:${context.dataPath}`,
     fetchConfirmedCommitIndex: () => fetchConfirmedCommitIndex(context.client),
     maker: new BackupMaker({

@@ -6,7 +6,7 @@
  */
 import { mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { keepDataOutOfGit } from '@kvstore/config';
+import { keepDataOutOfGit, refuseLostBackupKey } from '@kvstore/config';
 import { StreamArchive } from '@kvstore/event-log';
 import { systemClock } from '@kvstore/lifecycle';
 import { startModules } from '@kvstore/nest-kit';
@@ -24,6 +24,8 @@ import { monitorStore } from './store-monitor.ts';
 
 export async function startBackup(context: ServiceStart): Promise<void> {
   const { config, log, shutdown } = context;
+  const dataPath = join(resolve(config.dataDir), config.backupName);
+  refuseLostBackupKey(config, dataPath);
   const connection = await joinCluster(context, {
     group: GROUP,
     role: ROLE,
@@ -31,7 +33,6 @@ export async function startBackup(context: ServiceStart): Promise<void> {
   });
   const { lanes, metrics, subjects } = connection;
   const nodes = initialNodes(config);
-  const dataPath = join(resolve(config.dataDir), config.backupName);
   // Backups work without this folder, and a restore reports if it is unusable.
   await mkdir(dataPath, { recursive: true, mode: 0o700 }).catch(() => undefined);
   keepDataOutOfGit(config.dataDir, config.backupName);

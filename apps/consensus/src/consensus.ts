@@ -10,7 +10,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Config } from '@kvstore/config';
+import { type Config, hasBackups } from '@kvstore/config';
 import type {
   ConsensusStatus,
   ConsensusUsage,
@@ -32,7 +32,6 @@ import type { MetricRegistry } from '@kvstore/metrics';
 import {
   DataEncryption,
   processWarnings,
-  hasBackups,
   logTornTail,
   type MemoryBudget,
   type NodeContext,

@@ -3,12 +3,12 @@
  * Only gateways serve that page. So that it also shows the warnings of other processes, the checks
  * query all members.
  */
-import { type Config, hasEncryption } from '@kvstore/config';
+import { type Config, hasEncryption, hasBackups } from '@kvstore/config';
 import { isFailure, type ProcessWarning } from '@kvstore/contract';
 import type { FeatureConfig } from '@kvstore/features/options';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { CertificatesInUse } from '@kvstore/outbound';
-import { hasBackups, type HealthRegistry } from '@kvstore/process';
+import { type HealthRegistry } from '@kvstore/process';
 import { clusterWarnings, type Service } from '@kvstore/service';
 
 const STATUS_TIMEOUT_MS = 1_000;

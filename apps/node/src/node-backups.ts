@@ -12,6 +12,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ClusterClient } from '@kvstore/cluster-client';
+import { hasBackups } from '@kvstore/config';
 import {
   tryRequestControl,
   type Bus,
@@ -27,7 +28,7 @@ import {
 } from '@kvstore/contract';
 import type { BackupDuties } from '@kvstore/service';
 import { type MetricFamily, MetricRegistry } from '@kvstore/metrics';
-import { BackupThread, hasBackups, type NodeContext, type ServiceStart } from '@kvstore/process';
+import { BackupThread, type NodeContext, type ServiceStart } from '@kvstore/process';
 import { crash, type NodeId, term } from '@kvstore/std';
 import { BackupDuty, type PeerBackupState } from './backup-duty.ts';
 import { BackupStandby } from './backup-standby.ts';

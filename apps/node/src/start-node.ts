@@ -8,6 +8,7 @@
  */
 import { resolve } from 'node:path';
 import type { ClusterClient } from '@kvstore/cluster-client';
+import { hasBackups, refuseStoreBeside } from '@kvstore/config';
 import { FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
 import { NodeDisk } from '@kvstore/disk';
 import type { FeatureConfig } from '@kvstore/features/options';
@@ -17,7 +18,7 @@ import { startModules } from '@kvstore/nest-kit';
 import {
   type Addresses,
   clusterSecrets,
-  hasBackups,
+  checkBackupSettings,
   initialNodes,
   nodeIdOf,
   observeProcess,
@@ -57,6 +58,9 @@ export async function startNode(
   const { cluster, gatewayName } = config;
   const node = nodeIdOf(config);
   const subjects = new Subjects(cluster, GROUP);
+  // Before the consensus thread makes the node's folder.
+  refuseStoreBeside(resolve(config.dataDir), node);
+  checkBackupSettings(config, resolve(config.dataDir, node));
   const secret = await clusterSecrets(new NodeDisk(resolve(config.dataDir)), config);
   // Start the consensus thread first, so that it loads in parallel with this thread.
   const consensus = new ConsensusProcess(consensusEntryPoint, start, (subject) =>

@@ -16,9 +16,11 @@ import { startStandalone } from './standalone-node.ts';
 import { withStoredName } from './stored-name.ts';
 
 const flags = describeConfig(FEATURE_OPTIONS).map(({ flag }) => flag);
-/** Warn about flags that npm took as its own, because `--` was missing before them. */
-const kept = keptByNpm(process.env, 'npm start', flags);
-if (kept !== undefined) process.stderr.write(`kvstore: ${kept}\n`);
+const swallowed = keptByNpm(process.env, 'npm start', flags);
+if (swallowed !== undefined) {
+  process.stderr.write(`kvstore: CONFIGURATION: ${swallowed}\n`);
+  process.exit(1);
+}
 
 await runService(FEATURE_OPTIONS, 'start', ['gateway', 'consensus', 'storage'], async (given) => {
   const start = await withStoredName(given);

@@ -9,7 +9,7 @@
  */
 import { MemoryBus } from '@kvstore/bus';
 import type { ClusterClient } from '@kvstore/cluster-client';
-import { type Config, STANDALONE_FOLDER } from '@kvstore/config';
+import { type Config, STANDALONE_FOLDER, hasBackups } from '@kvstore/config';
 import { ConsensusModule, SoleConsensus } from '@kvstore/consensus';
 import {
   clusterIdOf,
@@ -31,7 +31,7 @@ import {
   type Addresses,
   BackupThread,
   clusterSecret,
-  hasBackups,
+  checkBackupSettings,
   type NodeContext,
   nodeIdOf,
   observeProcess,
@@ -236,6 +236,7 @@ async function openBackups(
   start: ServiceStart,
   context: NodeContext,
 ): Promise<BackupThread | undefined> {
+  checkBackupSettings(start.config, context.dataPath);
   if (!hasBackups(start.config)) return undefined;
   const { clusterId } = context.directory.identity;
   // `externalBus` is for reaching other processes. There are none here, so an unconnected bus

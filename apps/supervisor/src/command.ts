@@ -6,6 +6,7 @@
  * The command `run` makes this process the supervisor, the parent of a local cluster's processes.
  * Most others ask a running supervisor through its control socket, or call a gateway's admin API.
  */
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { assert, assertNever } from '@kvstore/std';
@@ -58,10 +59,9 @@ export async function runCommand(argv: readonly string[], env: Environment): Pro
   process.stderr.on('error', () => undefined);
   disarmUserSignals();
   const flags = Object.keys(OPTIONS).map((name) => `--${name}`);
-  // Warn about flags that npm took as its own, because `--` was missing before them.
-  const npmWarning = keptByNpm(env, 'npm run cluster', flags);
-  if (npmWarning !== undefined) process.stderr.write(`kvstore: ${npmWarning}\n`);
   try {
+    const swallowed = keptByNpm(env, 'npm run cluster', flags);
+    if (swallowed !== undefined) throw new CommandError(swallowed);
     process.exit(await dispatch(argv, env));
   } catch (error) {
     const isCommandError = error instanceof CommandError;
@@ -353,7 +353,11 @@ async function runInForeground(command: RunCommand, env: Environment): Promise<n
     };
   };
   const configured = await withConfigFile(options, env);
-  if (configured.notice !== undefined) notice(configured.notice);
+  if (configured.notice !== undefined) {
+    // An existing cluster goes on where it is. A new one would look as if the keys were lost.
+    if (!existsSync(join(options.dataDir, 'cluster'))) throw new CommandError(configured.notice);
+    notice(configured.notice);
+  }
   // `withConfigFile` also turns TLS on if the data directory has certificates from an earlier
   // start.
   if (configured.options.hasClusterTls && !options.hasClusterTls) {

@@ -80,7 +80,7 @@ function targetOf(config: DestinationOptions): TargetSettings | undefined {
       'Set backup_type, or remove one of them.',
     );
   }
-  if (type === undefined) return undefined;
+  if (type === undefined || type === 'none') return undefined;
   if (type === 'folder') {
     if (folder !== undefined) return { folder: resolve(folder) };
     throw configError('backup_type is folder, but no folder is set', 'Set backup_folder.');

@@ -10,12 +10,14 @@
  *   empty, with `wait_for_init`           joins through `join`, or waits for `kvstore init`
  *   empty, with `join`                    joins
  *   empty, and a cluster called before    waits for `kvstore init`, or for a restart with `join`
+ *   empty, with `peers`                   refuses to start
  *   empty otherwise                       creates a store, which is set aside if a cluster calls
  *                                         before the store has data
  */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { refuseClusterFlags, STANDALONE_FOLDER } from '@kvstore/config';
+import { StartError } from '@kvstore/lifecycle';
 import type { ServiceStart } from '@kvstore/process';
 import { acceptInvitation, checkJoin } from '../accept-invitation.ts';
 import { ClusterCallListener } from './cluster-calls.ts';
@@ -57,6 +59,13 @@ export async function findStore(start: ServiceStart): Promise<StandaloneStart | 
   const calls = await ClusterCallListener.open(start);
   // `wasExpected` is true if a cluster called during an earlier run.
   const mustWait = !hasStore && (waitsForInit || wasExpected(dataDir));
+  if (!mustWait && !hasStore && config.peers !== undefined) {
+    throw new StartError(
+      'CONFIGURATION',
+      'peers is set, but this node would found a store of its own',
+      'Run kvstore node to found a cluster, add --join to enter one, or remove peers.',
+    );
+  }
   if (!mustWait) return { calls };
   // If this node receives `kvstore init`, it starts as a standalone node, which rejects
   // cluster-only flags. Reject them now, so that the init cannot fail on them.

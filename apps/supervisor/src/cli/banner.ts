@@ -6,8 +6,7 @@ import { App, type GatewayEntry } from '../files/cluster-file.ts';
 import { clusterCommand } from './cluster-command.ts';
 import type { ClusterPlan } from '../cluster/topology.ts';
 
-const NO_BACKUPS =
-  '  backups    none: set KVSTORE_BACKUP_FOLDER or KVSTORE_BACKUP_BUCKET at every start';
+const NO_BACKUPS = '  backups    none: set KVSTORE_BACKUP_FOLDER or KVSTORE_BACKUP_BUCKET';
 
 export function banner(
   plan: ClusterPlan,

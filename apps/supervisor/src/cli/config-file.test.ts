@@ -10,7 +10,8 @@ async function outcomeOf(file: string, line = '', env: Environment = {}) {
   if (command.kind !== 'run') throw new Error(command.kind);
   const readFile = (path: string) => (path === 'kvstore.yaml' ? Buffer.from(file) : undefined);
   const sources = { argv: ['--not-read'], env: {}, readFile, exists: () => false };
-  return withConfigFile(command.options, env, sources);
+  // The default data directory is that of the checkout, which may hold any store.
+  return withConfigFile(command.options, env, sources, () => undefined);
 }
 
 test('the command looks for its processes at the addresses in the config file', async () => {

@@ -10,6 +10,7 @@ import { resolve } from 'node:path';
 import {
   type Config,
   type ConfigSources,
+  hasBackups,
   hasEncryption,
   loadConfig,
   processSources,
@@ -18,6 +19,7 @@ import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { StartError } from '@kvstore/lifecycle';
 import { programLine } from '@kvstore/std';
 import type { ClusterOptions, Environment } from './arguments.ts';
+import { checkDataDirectory } from './check-data-directory.ts';
 import { clusterCommand } from './cluster-command.ts';
 import { hasAuthority } from '../files/cluster-tls.ts';
 import { CommandError } from '../command-error.ts';
@@ -38,17 +40,17 @@ const VARIABLES_TO_READ = [
   TOKEN_VARIABLE,
   ...TLS_VARIABLE_SUFFIXES.map((name) => `KVSTORE_TLS_${name}`),
 ];
-const ENCRYPTION_VARIABLES = /^KVSTORE_(ENCRYPTION_|OUTBOUND_|BACKUP_KEY(_FILE)?$)/;
-const BACKUP_VARIABLES = ['KVSTORE_BACKUP_TYPE', 'KVSTORE_BACKUP_FOLDER', 'KVSTORE_BACKUP_BUCKET'];
+const ENCRYPTION_VARIABLES = /^KVSTORE_(ENCRYPTION_|OUTBOUND_|BACKUP_(KEY(_FILE)?|ENCRYPTION)$)/;
 
 /**
- * Merges the file's settings into `options`, and checks the encryption settings, if any. Rejects
- * with `CommandError` if the file is invalid.
+ * Merges the file's settings into `options`, and checks them against the master key and the data
+ * directory. Rejects with `CommandError`.
  */
 export async function withConfigFile(
   options: ClusterOptions,
   environment: Environment,
   sources: ConfigSources = processSources(),
+  checkData: (config: Config) => void = checkDataDirectory,
 ): Promise<FileOutcome> {
   const env = variablesForLoader(options, environment);
   try {
@@ -59,9 +61,13 @@ export async function withConfigFile(
     const hasClusterTls = options.hasClusterTls || hasAuthority(options.dataDir);
     const { host, dataDir, backupType, backupFolder, backupBucket, authTokenFile } = outcome.config;
     const { etcdPort, etcdClientUrls } = outcome.config;
-    const hasDestination =
-      [backupType, backupFolder, backupBucket].some((each) => each !== undefined) ||
-      BACKUP_VARIABLES.some((name) => environment[name]);
+    const destination = {
+      backupType: (environment['KVSTORE_BACKUP_TYPE'] || backupType) as Config['backupType'],
+      backupFolder: environment['KVSTORE_BACKUP_FOLDER'] || backupFolder,
+      backupBucket: environment['KVSTORE_BACKUP_BUCKET'] || backupBucket,
+    };
+    const hasDestination = hasBackups(destination);
+    checkData({ ...outcome.config, ...destination, dataDir: options.dataDir });
     if (hasEncryption(outcome.config)) {
       const { checkEncryption } = await import('./check-encryption.ts');
       await checkEncryption({ ...outcome.config, dataDir: options.dataDir }, hasDestination);

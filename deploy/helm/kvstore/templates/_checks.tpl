@@ -49,6 +49,11 @@
     {{- $_ := set $remedies . "Leave it out with mesh: istio" -}}
   {{- end -}}
 {{- end -}}
+{{- range $option := keys .Values.config -}}
+  {{- if regexMatch "^(backup|tls|nats_tls|encryption)_" $option -}}
+    {{- fail (printf "config.%s has a flat name, which the chart cannot check. Write it within its section, as in backup.storage.bucket." $option) -}}
+  {{- end -}}
+{{- end -}}
 {{- range $option, $remedy := $remedies -}}
   {{- $found := $.Values.config -}}
   {{- range splitList "." $option -}}

@@ -32,6 +32,11 @@ async function failure(inputs: Inputs): Promise<StartError> {
   throw new Error('expected the configuration to be refused');
 }
 
+test('the file takes each option by the flat name that messages use', async () => {
+  const files = { 'kvstore.yaml': 'backup_folder: a\nbackup_key_file: k', k: 'k'.repeat(44) };
+  expect(await load({ files })).toMatchObject({ backupFolder: 'a', backupKey: files.k });
+});
+
 test('defaults apply when nothing is given', async () => {
   expect(await load({})).toEqual({
     capacityMetrics: expect.any(Object),
@@ -372,9 +377,14 @@ test.each<[string, Inputs, RegExp]>([
   ['the end of a variable', { env: { KVSTORE_PORT: '1' } }, /nearest is KVSTORE_HTTP_PORT/],
   ['the end of a key', { files: { 'kvstore.yaml': 'port: 1' } }, /nearest is http_port/],
   [
-    'the flat name of a key',
-    { files: { 'kvstore.yaml': 'backup_folder: a' } },
-    /nearest is backup.storage.folder/,
+    'both names of a key',
+    { files: { 'kvstore.yaml': 'backup_folder: a\nbackup: { storage: { folder: b } }' } },
+    /has both backup_folder and backup.storage.folder/,
+  ],
+  [
+    'a secret in the file',
+    { files: { 'kvstore.yaml': 'backup_key: abc' } },
+    /backup_key in kvstore.yaml is a secret: .* backup_key_file/,
   ],
   ['the end of two flags', { argv: ['--cert-file', 'a'] }, /nearest is --tls-cert-file/],
   [
@@ -386,11 +396,6 @@ test.each<[string, Inputs, RegExp]>([
     'a mistyped key of a section',
     { files: { 'kvstore.yaml': 'badger_config: {memtable_sise: 1MB}' } },
     /nearest is badger_config.memtable_size/,
-  ],
-  [
-    'a storage option outside its section',
-    { files: { 'kvstore.yaml': 'num_memtables: 3' } },
-    /nearest is badger_config.num_memtables/,
   ],
   [
     'an option that nothing uses',

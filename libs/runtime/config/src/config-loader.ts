@@ -30,6 +30,7 @@ import {
   type ConfigField,
   configTable,
   flagOf,
+  flatKeyOf,
   variableOf,
   variablesKnownElsewhere,
   yamlPath,
@@ -292,7 +293,12 @@ async function readFileSettings(
   table: readonly TableEntry[],
 ): Promise<Settings> {
   const settings: Settings = new Map();
-  const byYamlPath = new Map(table.map(([field, option]) => [yamlPath(option), { field, option }]));
+  // An option of a section may also have the flat name that messages use, such as `backup_folder`.
+  const byYamlPath = new Map(
+    table.flatMap(([field, option]) =>
+      [flatKeyOf(option), yamlPath(option)].map((key) => [key, { field, option }] as const),
+    ),
+  );
   const sections = new Set(table.map(([, option]) => option.section));
   for (const [key, value] of await yamlLeaves(content, path, sections)) {
     const found = byYamlPath.get(key);
@@ -301,6 +307,8 @@ async function readFileSettings(
       throw unknownKeyError(path, key, table);
     }
     const { field, option } = found;
+    if (settings.has(field))
+      throw configurationError(`${path} has both ${flatKeyOf(option)} and ${yamlPath(option)}`);
     settings.set(field, settingOf(sources, [field, option], value, `${key} in ${path}`));
   }
   return settings;
@@ -353,19 +361,12 @@ function readIfPresent(path: string): Uint8Array | undefined {
   }
 }
 
-/**
- * Builds the error for an unknown YAML key. Users may write an option's flat name from the manual,
- * such as `backup_folder`, although the file nests it under a section. The error then suggests the
- * nested path.
- */
 function unknownKeyError(path: string, key: string, table: readonly TableEntry[]): StartError {
   const options = table.map(([, option]) => option);
-  const intended = options.find(
-    (option) => option.key === (option.secret ? key.replace(/_file$/, '') : key),
-  );
-  if (intended === undefined) return unknownNameError(`key of ${path}`, key, options.map(yamlPath));
+  if (!options.some((option) => option.secret && option.key === key))
+    return unknownNameError(`key of ${path}`, key, options.map(yamlPath));
   return configurationError(
-    `unknown key of ${path} "${key}"; the nearest is ${yamlPath(intended)}`,
+    `${key} in ${path} is a secret: put it into a file, and name that in ${key}_file`,
   );
 }
 

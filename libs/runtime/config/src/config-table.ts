@@ -139,7 +139,10 @@ export function variableOf(option: Pick<AnyRow, 'key'>): string {
   return `KVSTORE_${option.key.toUpperCase()}`;
 }
 
-export function flagOf(option: Pick<AnyRow, 'key'> & { readonly secret?: boolean }): string {
-  const key = option.secret ? `${option.key}_file` : option.key;
-  return `--${key.replaceAll('_', '-')}`;
+export function flatKeyOf(option: Pick<AnyRow, 'key'> & { readonly secret?: boolean }): string {
+  return option.secret ? `${option.key}_file` : option.key;
+}
+
+export function flagOf(option: Parameters<typeof flatKeyOf>[0]): string {
+  return `--${flatKeyOf(option).replaceAll('_', '-')}`;
 }

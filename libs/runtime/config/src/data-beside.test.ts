@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { unservedDataWarning, STANDALONE_FOLDER } from './data-beside.ts';
+import { refuseStoreBeside, unservedDataWarning, STANDALONE_FOLDER } from './data-beside.ts';
 
 let dataDir: string;
 
@@ -31,4 +31,21 @@ test("each layout gets a notice about the other layout's data, and none if there
   );
   rmSync(join(dataDir, 'standalone'), { recursive: true });
   expect(unservedDataWarning(dataDir, 'node-1')).toBeUndefined();
+});
+
+test.each([
+  ['standalone/identity.json', STANDALONE_FOLDER, 'node-1', 'a standalone node'],
+  ['node-1/consensus/identity.json', 'node-2', STANDALONE_FOLDER, 'a cluster (node-1)'],
+])('beside %s, %s starts and %s does not', (path, sameKind, otherKind, found) => {
+  refuseStoreBeside(dataDir, otherKind);
+  write(path);
+  refuseStoreBeside(dataDir, sameKind);
+  expect(() => refuseStoreBeside(dataDir, otherKind)).toThrow(`has the data of ${found}`);
+});
+
+test('a directory that already has both stores serves either', () => {
+  write('standalone/identity.json');
+  write('node-1/consensus/identity.json');
+  for (const folder of [STANDALONE_FOLDER, 'node-1'])
+    expect(() => refuseStoreBeside(dataDir, folder)).not.toThrow();
 });

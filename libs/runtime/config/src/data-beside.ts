@@ -1,9 +1,10 @@
 /**
- * A data directory can hold both a standalone node and cluster members, in separate folders.
- * Neither serves the other's data, so each warns about it at startup.
+ * A standalone node and cluster members keep their data in separate folders, and neither serves the
+ * other's. So no new store starts beside one of the other kind: it would look as if the keys were lost.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { StartError } from '@kvstore/lifecycle';
 import { programLine } from '@kvstore/std';
 
 /** The folder of a standalone node. Members' folders are named after their nodes. */
@@ -24,6 +25,29 @@ export const BEFORE_RECOVERY_PREFIX = 'before-recovery';
 export const FORMER_SECRET_INFIX = '.before-';
 /** Where `kvstore cluster` keeps the data of removed nodes. */
 export const REMOVED_NODES_FOLDER = 'removed';
+
+/**
+ * Throws `StartError` if `dataDir` has only data of the other kind. The parameters are those of
+ * `unservedDataWarning`.
+ */
+export function refuseStoreBeside(dataDir: string, folder: string): void {
+  const hasStandalone = existsSync(join(dataDir, STANDALONE_FOLDER, 'identity.json'));
+  const members = memberFolders(dataDir);
+  if (folder === STANDALONE_FOLDER && !hasStandalone && members.length > 0) {
+    throw new StartError(
+      'CONFIGURATION',
+      `${dataDir} has the data of a cluster (${members.join(', ')}), which a standalone node does not serve`,
+      `Run \`${programLine(process.env, 'cluster')}\`, or start an empty node with another --data-dir.`,
+    );
+  }
+  if (folder !== STANDALONE_FOLDER && hasStandalone && members.length === 0) {
+    throw new StartError(
+      'CONFIGURATION',
+      `${dataDir} has the data of a standalone node, which a new cluster would not serve`,
+      `To keep its keys, run \`${programLine(process.env, 'cluster', 'adopt')}\` first. For an empty cluster, give another --data-dir.`,
+    );
+  }
+}
 
 /**
  * Returns a one-line warning about data in `dataDir` that this process does not serve, if there is

@@ -9,6 +9,12 @@ export {
   parseWholeNumber,
 } from './arguments.ts';
 export type { Arguments, Option, Options } from './arguments.ts';
+export {
+  BACKUP_CLAIM_FILE,
+  hasBackups,
+  refuseLostBackupKey,
+  refuseLostBackups,
+} from './backups-in-use.ts';
 export type { GrowthPlan } from './capacity-plan.ts';
 export type { ServiceProgram } from './common-flags.ts';
 export { configHelp } from './config-help.ts';
@@ -27,6 +33,7 @@ export { flagOf } from './config-table.ts';
 export { variableOf } from './config-table.ts';
 export {
   BEFORE_RECOVERY_PREFIX,
+  refuseStoreBeside,
   unservedDataWarning,
   RECOVERED_FOLDER,
   REMOVED_NODES_FOLDER,

@@ -19,5 +19,5 @@ export function keptByNpm(
   );
   const [first] = swallowed;
   if (first === undefined) return undefined;
-  return `npm kept ${swallowed.join(', ')} for itself, and it has no effect: put -- first, as in ${command} -- ${first} …`;
+  return `npm kept ${swallowed.join(', ')} for itself: put -- first, as in ${command} -- ${first} …`;
 }

@@ -30,6 +30,8 @@ test.each([
   ['--request-log-slow 1s', 'has no effect without --request-log'],
   ['--jwt-user-claim email', 'has no effect without --jwt-issuer'],
   ['--trusted-proxy-headers x-forwarded-for', 'has no effect without --trusted-proxies'],
+  ['--backup-daily 3', 'has no effect without --backup-folder or --backup-bucket'],
+  ['--backup-folder b --backup-copy-daily 3', 'has no effect without --backup-copy-folder'],
   ['--ldap-ca-file ca.crt', 'has no effect without --ldap-url'],
 ])('%s is refused', async (line, message) => {
   await expect(load(line.split(' '))).rejects.toThrow(message);
@@ -57,7 +59,6 @@ async function warningsOf(line: string, env = {}) {
 }
 
 test.each([
-  ['--backup-daily 3', '--backup-daily has no effect, and no backups are made'],
   ['--backup-folder b --backup-prefix p', '--backup-prefix has no effect without backups in S3'],
   ['--backup-type s3 --backup-bucket b --backup-folder=b', '--backup-folder has no effect'],
   ['--backup-folder b --backup-verify false --backup-sample-rate 1', 'without --backup-verify'],

@@ -81,6 +81,19 @@ const DEPENDENCIES: readonly Dependency[] = [
     isMet: ({ natsUser }) => natsUser !== undefined,
   },
   {
+    // A gateway needs `backupName` to reach another process, and all nodes may share `backupNode`.
+    fields: (Object.keys(CORE_OPTIONS) as ConfigField[]).filter((field) =>
+      /^backup(?!Name$|Node$)/.test(field),
+    ),
+    needs: '--backup-folder or --backup-bucket',
+    isMet: (config) => backupTypeOf(config) !== undefined,
+  },
+  {
+    fields: ['backupCopyDaily', 'backupCopyWeekly', 'backupCopyMonthly'],
+    needs: '--backup-copy-folder or --backup-copy-bucket',
+    isMet: (config) => (config.backupCopyFolder ?? config.backupCopyBucket) !== undefined,
+  },
+  {
     fields: fieldsOf('jwt'),
     needs: '--jwt-issuer',
     isMet: ({ jwtIssuer }) => jwtIssuer !== undefined,
@@ -89,8 +102,8 @@ const DEPENDENCIES: readonly Dependency[] = [
 ];
 
 /**
- * Dependencies that cause a warning instead of an error if they are unmet. A backup setting must
- * not keep a node from serving, and command lines that worked in earlier releases must still work.
+ * Dependencies that cause only a warning if they are unmet, because another option has been set to
+ * overrule them, or a later start needs them.
  */
 const WARNING_ONLY_DEPENDENCIES: readonly Dependency[] = [
   {
@@ -102,11 +115,6 @@ const WARNING_ONLY_DEPENDENCIES: readonly Dependency[] = [
     fields: ['backupFolder'],
     needs: 'backups in a folder: these go to S3',
     isMet: (config) => backupTypeOf(config) !== 's3',
-  },
-  {
-    fields: ['backupCopyDaily', 'backupCopyWeekly', 'backupCopyMonthly'],
-    needs: '--backup-copy-folder or --backup-copy-bucket',
-    isMet: (config) => (config.backupCopyFolder ?? config.backupCopyBucket) !== undefined,
   },
   {
     fields: ['backupSampleRate'],
@@ -176,21 +184,13 @@ export function standaloneFlagWarning(argv: readonly string[]): string | undefin
 }
 
 export function unusedFlagWarnings(config: Config, argv: readonly string[]): readonly string[] {
-  const warnings = WARNING_ONLY_DEPENDENCIES.filter(({ isMet }) => !isMet(config)).flatMap(
+  return WARNING_ONLY_DEPENDENCIES.filter(({ isMet }) => !isMet(config)).flatMap(
     ({ fields, needs }) =>
       fields
         .map((field) => flagOf(CORE_OPTIONS[field]))
         .filter((flag) => hasFlag(argv, flag))
         .map((flag) => `flag ${flag} has no effect without ${needs}`),
   );
-  // Without a backup destination, every `--backup-*` flag is unused. The exception is
-  // `--backup-name`, which a gateway uses to reach the backup service of another process.
-  const flag = argv.find((word) => /^--backup-(?!name(=|$))/.test(word))?.split('=')[0];
-  if (flag === undefined || backupTypeOf(config) !== undefined) return warnings;
-  return [
-    `flag ${flag} has no effect, and no backups are made: add --backup-folder or --backup-bucket`,
-    ...warnings,
-  ];
 }
 
 function backupTypeOf({ backupType, backupFolder, backupBucket }: Config): Config['backupType'] {

@@ -10,13 +10,15 @@
  */
 import { join } from 'node:path';
 import { openPort, type PortEnd, PortServer } from '@kvstore/bus';
-import type { Config } from '@kvstore/config';
+import { type Config, refuseLostBackupKey, refuseLostBackups } from '@kvstore/config';
 import type { Bus, DestinationTrouble, FrameSecret } from '@kvstore/contract';
 import type { MetricFamily } from '@kvstore/metrics';
 import type { NodeId } from '@kvstore/std';
 import type { NodeContext } from './node-context.ts';
 import type { ServiceStart } from './run-service.ts';
 import { ServiceThread, type ThreadData } from './service-thread.ts';
+
+const STATE_FOLDER = 'backup';
 
 export interface BackupThreadData extends ThreadData {
   readonly ports: Readonly<Record<'data' | 'control' | 'outside', PortEnd>>;
@@ -50,9 +52,10 @@ export interface BackupHost extends Pick<
   readonly mayEnd?: boolean;
 }
 
-/** Whether a backup destination is configured. */
-export function hasBackups({ backupType, backupFolder, backupBucket }: Config): boolean {
-  return (backupType ?? backupFolder ?? backupBucket) !== undefined;
+/** Throws `StartError` if the node in `dataPath` has lost the settings of its backups. */
+export function checkBackupSettings(config: Config, dataPath: string): void {
+  refuseLostBackups(config, join(dataPath, STATE_FOLDER));
+  refuseLostBackupKey(config, join(dataPath, STATE_FOLDER));
 }
 
 export class BackupThread {
@@ -72,7 +75,7 @@ export class BackupThread {
       control: exposeBus(lanes.control),
       outside: exposeBus(externalBus),
     };
-    const dataPath = join(host.dataPath, 'backup');
+    const dataPath = join(host.dataPath, STATE_FOLDER);
     const data: BackupThreadData = {
       config,
       memory,

@@ -2,7 +2,7 @@
  * process: the common setup of every process of a cluster: memory, data directory, secret,
  * connections and monitoring.
  */
-export { BackupThread, hasBackups } from './backup-thread.ts';
+export { BackupThread, checkBackupSettings } from './backup-thread.ts';
 export type { BackupThreadData, FromBackupThread, ToBackupThread } from './backup-thread.ts';
 export { DataEncryption } from './encryption/data-encryption.ts';
 export { dataKeyText, requireMemberKeys, requireMasterKey } from './encryption/key-check.ts';

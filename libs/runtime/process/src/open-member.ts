@@ -8,7 +8,7 @@ import type { FrameSecret, Lanes } from '@kvstore/contract';
 import { NodeDisk } from '@kvstore/disk';
 import { acquireDirectoryLock, DirectoryInUseError } from '@kvstore/sqlite';
 import type { Disk, NodeId } from '@kvstore/std';
-import { keepDataOutOfGit, unservedDataWarning } from '@kvstore/config';
+import { keepDataOutOfGit, refuseStoreBeside, unservedDataWarning } from '@kvstore/config';
 import { nodeIdOf } from './node-names.ts';
 import { DataDirectory } from './files/data-directory.ts';
 import { DirectoryCheck } from './files/directory-check.ts';
@@ -48,6 +48,7 @@ export async function openMember(
   // restore.
   const unfinishedWorkError = unfinishedWorkIn(resolve(config.dataDir));
   if (unfinishedWorkError !== undefined) throw unfinishedWorkError;
+  refuseStoreBeside(resolve(config.dataDir), options.folder);
   const dataPath = resolve(config.dataDir, options.folder);
   const partPath = join(dataPath, options.part);
   lockDirectory(partPath, shutdown);

@@ -52,8 +52,8 @@ export const backupOptions = {
   backupType: {
     ...optionalRow(
       'backup_type',
-      oneOf(['folder', 's3']),
-      'Type of the backup destination; unset: `folder` if a folder is set, `s3` if a bucket is set, otherwise backups are off.',
+      oneOf(['folder', 's3', 'none']),
+      'Type of the backup destination; unset: `folder` if a folder is set, `s3` if a bucket is set. `none` turns backups off in a data directory that has made them.',
     ),
     ...inSection('backup.storage', 'type'),
   },
