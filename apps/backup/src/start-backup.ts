@@ -6,7 +6,7 @@
  */
 import { mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { keepDataOutOfGit, refuseLostBackupKey } from '@kvstore/config';
+import { keepDataOutOfGit, refuseLostBackupOptions } from '@kvstore/config';
 import { StreamArchive } from '@kvstore/event-log';
 import { systemClock } from '@kvstore/lifecycle';
 import { startModules } from '@kvstore/nest-kit';
@@ -25,7 +25,7 @@ import { monitorStore } from './store-monitor.ts';
 export async function startBackup(context: ServiceStart): Promise<void> {
   const { config, log, shutdown } = context;
   const dataPath = join(resolve(config.dataDir), config.backupName);
-  refuseLostBackupKey(config, dataPath);
+  refuseLostBackupOptions(config, dataPath);
   const connection = await joinCluster(context, {
     group: GROUP,
     role: ROLE,

@@ -18,7 +18,7 @@ import { startModules } from '@kvstore/nest-kit';
 import {
   type Addresses,
   clusterSecrets,
-  checkBackupSettings,
+  refuseLostSettings,
   initialNodes,
   nodeIdOf,
   observeProcess,
@@ -60,7 +60,7 @@ export async function startNode(
   const subjects = new Subjects(cluster, GROUP);
   // Before the consensus thread makes the node's folder.
   refuseStoreBeside(resolve(config.dataDir), node);
-  checkBackupSettings(config, resolve(config.dataDir, node));
+  refuseLostSettings(config, resolve(config.dataDir, node));
   const secret = await clusterSecrets(new NodeDisk(resolve(config.dataDir)), config);
   // Start the consensus thread first, so that it loads in parallel with this thread.
   const consensus = new ConsensusProcess(consensusEntryPoint, start, (subject) =>

@@ -31,7 +31,7 @@ import {
   type Addresses,
   BackupThread,
   clusterSecret,
-  checkBackupSettings,
+  refuseLostSettings,
   type NodeContext,
   nodeIdOf,
   observeProcess,
@@ -77,6 +77,7 @@ export async function startStandalone(
   // arrives, the guard keeps the empty store from serving.
   const newStoreGuard = standalone.calls && new NewStoreGuard(start, standalone.calls);
   const context = await openNode(start);
+  refuseLostSettings(config, context.dataPath);
   const metrics = new MetricRegistry();
   observeProcess(metrics, log, { node: context.node });
   const backups = await openBackups(start, context);
@@ -236,7 +237,6 @@ async function openBackups(
   start: ServiceStart,
   context: NodeContext,
 ): Promise<BackupThread | undefined> {
-  checkBackupSettings(start.config, context.dataPath);
   if (!hasBackups(start.config)) return undefined;
   const { clusterId } = context.directory.identity;
   // `externalBus` is for reaching other processes. There are none here, so an unconnected bus

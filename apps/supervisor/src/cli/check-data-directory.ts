@@ -6,7 +6,8 @@ import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   type Config,
-  refuseLostBackupKey,
+  refuseLostAudit,
+  refuseLostBackupOptions,
   refuseLostBackups,
   refuseStoreBeside,
 } from '@kvstore/config';
@@ -19,6 +20,7 @@ export function checkDataDirectory(config: Config): void {
   refuseStoreBeside(config.dataDir, '');
   for (const folder of globSync(BACKUP_FOLDERS, { cwd: config.dataDir })) {
     refuseLostBackups(config, join(config.dataDir, folder));
-    refuseLostBackupKey(config, join(config.dataDir, folder));
+    refuseLostBackupOptions(config, join(config.dataDir, folder));
   }
+  refuseLostAudit(config, join(config.dataDir, 'cluster'));
 }

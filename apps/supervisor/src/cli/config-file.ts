@@ -40,7 +40,8 @@ const VARIABLES_TO_READ = [
   TOKEN_VARIABLE,
   ...TLS_VARIABLE_SUFFIXES.map((name) => `KVSTORE_TLS_${name}`),
 ];
-const ENCRYPTION_VARIABLES = /^KVSTORE_(ENCRYPTION_|OUTBOUND_|BACKUP_(KEY(_FILE)?|ENCRYPTION)$)/;
+const CHECKED_VARIABLES =
+  /^KVSTORE_(ENCRYPTION_|OUTBOUND_|AUDIT_(ENABLED|DESTINATIONS)$|BACKUP_(KEY(_FILE)?|ENCRYPTION|COPY_(FOLDER|BUCKET))$)/;
 
 /**
  * Merges the file's settings into `options`, and checks them against the master key and the data
@@ -108,7 +109,7 @@ function variablesForLoader(
 ): Record<string, string | undefined> {
   const names = [
     ...VARIABLES_TO_READ,
-    ...Object.keys(environment).filter((name) => ENCRYPTION_VARIABLES.test(name)),
+    ...Object.keys(environment).filter((name) => CHECKED_VARIABLES.test(name)),
   ];
   const env = Object.fromEntries(names.map((name) => [name, environment[name]]));
   env['KVSTORE_ENCRYPTION_KEY_FILE'] =

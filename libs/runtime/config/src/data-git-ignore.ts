@@ -12,7 +12,10 @@ const NODE_PATHS = ['consensus/g0', 'consensus/lock', 'storage/g0', 'storage/loc
 /** A project may have folders with these names, too, so all their entries have to match. */
 const SERVICE_FOLDERS = [
   { name: /^nats-\d+$/, entry: /^jetstream$/ },
-  { name: /^backup-\d+$/, entry: /^((history|clock|.*mount)\.json(\.new)?|restored?|encrypted)$/ },
+  {
+    name: /^backup-\d+$/,
+    entry: /^((history|clock|.*mount)\.json(\.new)?|restored?|encrypted|copied)$/,
+  },
 ];
 const SUPERVISOR_FOLDERS = [
   { name: /^logs$/, entry: /\.log(\.\d+)?$/ },

@@ -12,9 +12,10 @@ export type { Arguments, Option, Options } from './arguments.ts';
 export {
   BACKUP_CLAIM_FILE,
   hasBackups,
-  refuseLostBackupKey,
+  refuseLostAudit,
+  refuseLostBackupOptions,
   refuseLostBackups,
-} from './backups-in-use.ts';
+} from './lost-settings.ts';
 export type { GrowthPlan } from './capacity-plan.ts';
 export type { ServiceProgram } from './common-flags.ts';
 export { configHelp } from './config-help.ts';

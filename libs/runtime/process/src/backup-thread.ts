@@ -10,7 +10,7 @@
  */
 import { join } from 'node:path';
 import { openPort, type PortEnd, PortServer } from '@kvstore/bus';
-import { type Config, refuseLostBackupKey, refuseLostBackups } from '@kvstore/config';
+import type { Config } from '@kvstore/config';
 import type { Bus, DestinationTrouble, FrameSecret } from '@kvstore/contract';
 import type { MetricFamily } from '@kvstore/metrics';
 import type { NodeId } from '@kvstore/std';
@@ -18,7 +18,8 @@ import type { NodeContext } from './node-context.ts';
 import type { ServiceStart } from './run-service.ts';
 import { ServiceThread, type ThreadData } from './service-thread.ts';
 
-const STATE_FOLDER = 'backup';
+/** Where the backup service keeps its state, below the folder of a node. */
+export const BACKUP_STATE_FOLDER = 'backup';
 
 export interface BackupThreadData extends ThreadData {
   readonly ports: Readonly<Record<'data' | 'control' | 'outside', PortEnd>>;
@@ -52,12 +53,6 @@ export interface BackupHost extends Pick<
   readonly mayEnd?: boolean;
 }
 
-/** Throws `StartError` if the node in `dataPath` has lost the settings of its backups. */
-export function checkBackupSettings(config: Config, dataPath: string): void {
-  refuseLostBackups(config, join(dataPath, STATE_FOLDER));
-  refuseLostBackupKey(config, join(dataPath, STATE_FOLDER));
-}
-
 export class BackupThread {
   readonly #thread: ServiceThread<ToBackupThread, FromBackupThread>;
   /** One promise for each step of the service's startup, resolved by the thread's message of that kind. */
@@ -75,7 +70,7 @@ export class BackupThread {
       control: exposeBus(lanes.control),
       outside: exposeBus(externalBus),
     };
-    const dataPath = join(host.dataPath, STATE_FOLDER);
+    const dataPath = join(host.dataPath, BACKUP_STATE_FOLDER);
     const data: BackupThreadData = {
       config,
       memory,
