@@ -10,7 +10,6 @@
  */
 import { join } from 'node:path';
 import { openPort, type PortEnd, PortServer } from '@kvstore/bus';
-import type { Config } from '@kvstore/config';
 import type { Bus, DestinationTrouble, FrameSecret } from '@kvstore/contract';
 import type { MetricFamily } from '@kvstore/metrics';
 import type { NodeId } from '@kvstore/std';
