@@ -32,7 +32,7 @@ const KEYS = ['a', 'a/1', 'a/2', '0', '0/é', 'z\uff5e', 'z😀'];
 export const REFUSED_TAG = '*refused*';
 const INVALID = { code: 'INVALID_ARGUMENT' };
 const FAILED = { code: 'CONDITION_FAILED' };
-const LOSSY = [new Map([[1, 2]]), NaN, { set: new Set([1]) }, [Infinity], { id: 1n }];
+const LOSSY = [new Map([[1, 2]]), NaN, { set: new Set([1]) }, [Infinity]];
 const ASYNC_SCHEMA: StandardSchema = {
   '~standard': { version: 1, vendor: 'model', validate: (value) => Promise.resolve({ value }) },
 };
@@ -141,7 +141,7 @@ export class RandomCalls {
       typeof value === 'number' || (typeof value === 'string' && /^-?\d+$/.test(value));
     if (!isInteger) return { name: 'increment', result, expected: FAILED };
     const sum = Number(value) + by * counts.length;
-    this.#store(key, typeof value === 'number' ? sum : String(sum), { tags, ttl: 'keep' });
+    this.#store(key, sum, { tags, ttl: 'keep' });
     return {
       name: 'increment',
       result,

@@ -245,13 +245,13 @@ export function testClient(store: Store): void {
   });
 
   test('a counter is a number, whichever way its key was written', async () => {
-    await Promise.all([kv.increment('text'), kv.put('json', 1), kv.put('word', 'one')]);
+    await Promise.all([kv.put('text', '1'), kv.increment('json'), kv.put('word', 'one')]);
     const counters = ['text', 'json', 'new'].map((key) => kv.counter(key));
     expect(await Promise.all(counters.map((each) => each.get()))).toEqual([1, 1, 0]);
     expect(await Promise.all(counters.map((each) => each.update((n) => n + 1)))).toEqual([2, 2, 1]);
     expect(await Promise.all(counters.map((each) => each.increment(3)))).toEqual([5, 5, 4]);
     const stored = await kv.getMany(['text', 'json', 'new']);
-    expect(stored.map((entry) => entry?.value)).toEqual(['5', 5, '4']);
+    expect(stored.map((entry) => entry?.value)).toEqual([5, 5, 4]);
     await expect(kv.counter('word').get()).rejects.toThrow('"word" is not a counter');
     await expect(kv.counter('text').update((n) => n / 2)).rejects.toThrow('must be an integer');
   });

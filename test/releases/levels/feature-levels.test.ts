@@ -126,6 +126,7 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-29': { level: 29, hasLives: true },
   'level-30': { level: 30, hasLives: true },
   'level-31': { level: 31, hasLives: true },
+  'level-32': { level: 32, hasLives: true },
 };
 
 /** The levels that have changed what a mirror applies, and the entry from which their logs have a mirror. */

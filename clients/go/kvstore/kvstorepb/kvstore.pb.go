@@ -105,6 +105,7 @@ const (
 	// Reads the key, including changes made by earlier operations of the transaction.
 	OperationType_GET OperationType = 3
 	// Adds `by` to the key's value, which must be a decimal integer. A key that does not exist counts as 0.
+	// The sum is stored as `application/json`.
 	OperationType_ADD OperationType = 4
 )
 

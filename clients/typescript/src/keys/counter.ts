@@ -1,10 +1,8 @@
-/**
- * Reads and writes an integer key as a number. A key that `increment` has created is stored as
- * text, so plain `get` and `update` return it as a string.
- */
+/** Reads and writes an integer key as a number, whether it is stored as JSON or as text. */
 import { checkFunction, checkInteger, checkName, describeValue, invalid } from '../model/checks.ts';
 import type { Entry } from '../model/entry.ts';
 import type { CallOptions, IncrementOptions, ReadOptions } from '../model/options.ts';
+import { isIntegerText } from './text-counters.ts';
 
 /** The part of the client that a counter needs. */
 interface CounterClient {
@@ -41,12 +39,10 @@ export class Counter {
   async update(change: (value: number) => number, options?: CallOptions): Promise<number> {
     checkFunction(change, 'change');
     let next = 0;
-    const write = (value: unknown, entry: Entry | undefined) => {
+    const write = (_value: unknown, entry: Entry | undefined) => {
       next = change(integerOf(entry));
       checkInteger(next, 'the new value of a counter');
-      // Write the same type that was read, number or string, so that a plain `get` keeps returning
-      // that type.
-      return typeof value === 'number' ? next : String(next);
+      return next;
     };
     await this.#kv.update(this.key, write, options);
     return next;
@@ -57,7 +53,7 @@ export class Counter {
 function integerOf(entry: Entry | undefined): number {
   if (entry === undefined) return 0;
   const text = entry.text();
-  if (/^-?\d{1,16}$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text);
+  if (isIntegerText(text)) return Number(text);
   throw invalid(
     `${describeValue(entry.key)} is not a counter: its value is ${describeValue(text)}`,
   );

@@ -125,7 +125,7 @@ export class KvThrottlerStorage {
     const earlierHits = totalHits - hits;
     if (blockMs > 0 && earlierHits <= limit && totalHits > limit) {
       const ttl = secondsOf(blockMs);
-      await this.#changeWindow(counter, putOperation(key, counter.text(), { ttl }));
+      await this.#changeWindow(counter, putOperation(key, totalHits, { ttl }));
       return { earlierHits, secondsLeft: ttl };
     }
     return { earlierHits, secondsLeft: Math.max(secondsOf(leftMsOf(counter, throttle)), 1) };

@@ -252,7 +252,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "BatchDeleteResult.status": "The outcome for this key: \"ok\" or \"error\".",
     "BatchDeleteResult.reason": "The cause of the error, if its code has several, such as \"work-limit\".",
     "OperationType.GET": "Reads the key, including changes made by earlier operations of the transaction.",
-    "OperationType.ADD": "Adds `by` to the key's value, which must be a decimal integer. A key that does not exist counts as 0.",
+    "OperationType.ADD": "Adds `by` to the key's value, which must be a decimal integer. A key that does not exist counts as 0. The sum is stored as `application/json`.",
     "TransactionRequest": "A transaction of at most 512 operations. Each value is limited to 16 MiB, and the rest of the request to 352 KiB. A list of operations may write each key at most once.",
     "TransactionOperation.ttl_seconds": "The time to live in seconds, for a PUT or for an ADD that creates the key. Default (0): the key does not expire.",
     "TransactionOperation.conditions": "Preconditions on the key. Allowed only in `operations`, not in `success` or `failure`.",

@@ -1,4 +1,5 @@
 import { encodeUtf8 } from '@kvstore/std';
+import { JSON_COUNTERS_LEVEL } from '../feature-level.ts';
 import type { Compare } from '../keys/compare.ts';
 import { put, TestMachine } from '../machine.test-support.ts';
 import type { TransactionOutcome } from '../outcomes/outcome.ts';
@@ -139,6 +140,18 @@ test('an addition keeps everything else about the key, and begins at 0', () => {
   ]);
   expect(machine.get('n')).toMatchObject({ contentType: 'application/json', expiresAt: 6000 });
   expect(machine.text('new')).toBe('-7');
+});
+
+test.each([
+  [JSON_COUNTERS_LEVEL - 1, 'text/plain'],
+  [JSON_COUNTERS_LEVEL, 'application/json'],
+])('at level %i, an addition to a new key or a text stores %s', (level, contentType) => {
+  machine = new TestMachine();
+  machine.raise(level);
+  machine.run([put('old', '007')]);
+  run({ success: [add('old', 1), add('new', 8)] });
+  for (const key of ['old', 'new'])
+    expect([machine.text(key), machine.get(key)]).toMatchObject(['8', { contentType }]);
 });
 
 test.each(['x', '', '1.5', '１', ' 1', '1e3', '99999999999999999', '9007199254740991'])(

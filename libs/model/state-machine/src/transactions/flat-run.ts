@@ -5,6 +5,7 @@
  */
 import { encodeUtf8, type Revision } from '@kvstore/std';
 import type { Content } from '../commands/content.ts';
+import { JSON_COUNTERS_LEVEL } from '../feature-level.ts';
 import { type Compare, comparisonHolds } from '../keys/compare.ts';
 import type { LoadedKey, NewValue } from '../keys/key-change.ts';
 import type { Keyspace } from '../keys/keyspace.ts';
@@ -127,7 +128,11 @@ function resolveSums(keyspace: Keyspace, steps: readonly Step[]): Rejected | und
       const detail = `operation ${index}: the value, or the sum, is no integer between -(2^53-1) and 2^53-1`;
       return rejected(RejectCode.notAnInteger, keyspace.revision, detail, loadedKey.live);
     }
-    const { contentType, tags } = oldRecord ?? { contentType: 'text/plain', tags: [] };
+    const contentType =
+      keyspace.featureLevel >= JSON_COUNTERS_LEVEL
+        ? 'application/json'
+        : (oldRecord?.contentType ?? 'text/plain');
+    const tags = oldRecord?.tags ?? [];
     // The addition's time to live applies only to a new key. An existing key keeps its expiry.
     const ttlMs = oldRecord === undefined ? operation.ttlMs : 'keep';
     step.content = { value: encodeUtf8(String(step.sum)), contentType, tags, ttlMs };
