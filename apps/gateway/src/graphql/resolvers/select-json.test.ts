@@ -39,3 +39,9 @@ test('memory grows with the members of one object, but not with the items of an 
   expect(factorOf(zeros.map(() => ({ a: '":{' })))).toBe(2);
   expect(factorOf(Object.fromEntries(zeros.entries()))).toBe(10);
 });
+
+test('a value in UTF-16 is not JSON', () => {
+  const value = Buffer.from('\ufeff{"a":1}', 'utf16le');
+  const stored = { value, chunks: undefined, contentEncoding: undefined };
+  expect([readStoredJson(stored), selectJson(stored, [])]).toEqual(['not_json', null]);
+});

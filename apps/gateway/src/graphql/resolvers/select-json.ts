@@ -11,9 +11,6 @@ import { RawJson } from '../execution/execute.ts';
 
 /** The memory of one member name in the check for duplicates. */
 const NAME_BYTES = 64;
-/** The size of `"":0,` in UTF-16. */
-const UTF16_MEMBER_BYTES_MIN = 10;
-const UTF16_FIRST_BYTES: readonly unknown[] = [0xfe, 0xff];
 const [QUOTE, BACKSLASH, COLON, OPEN_OBJECT, CLOSE_OBJECT] = Buffer.from('"\\:{}');
 
 /** Returns null if the value is not JSON, or has nothing at the pointer. */
@@ -33,9 +30,7 @@ export function selectJson(
 
 /** An estimate of the memory that `selectJson` takes: the text, and the names of its open objects. */
 export function selectionBytesOf(json: Uint8Array): number {
-  const isUtf16 = UTF16_FIRST_BYTES.includes(json[0]);
-  const names = isUtf16 ? Math.ceil(json.length / UTF16_MEMBER_BYTES_MIN) : openNamesMax(json);
-  return 2 * json.length + names * NAME_BYTES;
+  return 2 * json.length + openNamesMax(json) * NAME_BYTES;
 }
 
 /** Returns the text of the value at `pointer`, in one pass over valid JSON. */

@@ -4,7 +4,7 @@
  */
 import { nestingDepthOf, NESTING_MAX, findDuplicateMemberName } from '@kvstore/api';
 import type { ValueRecord } from '@kvstore/state-machine';
-import { decodeText, isExactNumber, parseJsonText } from '@kvstore/std';
+import { isExactNumber, parseJsonText } from '@kvstore/std';
 import { refuseField } from '../operations/fields.ts';
 
 export type Unreadable = 'large' | 'compressed' | 'not_json' | 'too_deep' | 'duplicate_member';
@@ -19,6 +19,9 @@ type Stored = { readonly [Name in 'chunks' | 'contentEncoding']: ValueRecord[Nam
 /** Bounds the work of a pointer, which GraphQL parses again for each entry of a page. */
 const POINTER_CHARACTERS_MAX = 4_096;
 
+/** Stored JSON is UTF-8, as for indexes and schemas. A byte-order mark is skipped. */
+const UTF8 = new TextDecoder('utf-8', { fatal: true });
+
 export function readStoredJson(
   record: Stored,
   parse = parseJsonText,
@@ -26,7 +29,7 @@ export function readStoredJson(
   if (record.chunks !== undefined) return 'large';
   if (record.contentEncoding !== undefined) return 'compressed';
   try {
-    const text = decodeText(record.value);
+    const text = UTF8.decode(record.value);
     // Check the depth first, because parsing deeply nested JSON is slow. `nestingDepthOf` counts the
     // brackets of any text, so report 'too_deep' only if the text begins like a JSON array or
     // object.
