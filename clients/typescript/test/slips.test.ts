@@ -112,6 +112,8 @@ test.each<[object, string, Call]>([
   [{ prefix: 'a', end: '' }, 'end is empty', (it) => kv.deleteRange(it)],
   [{ key: 'k' }, 'value must be a string', (it) => kv.call('Put', it)],
   [{ mod_revision_in: [] }, 'is empty', (it) => kv.call('Delete', { key: 'k', conditions: it })],
+  [{}, 'conditions is empty', (it) => kv.call('Delete', { key: 'k', conditions: it })],
+  [{ if_cluster: '' }, 'if_cluster is empty', (it) => kv.call('MirrorDemote', it)],
   [{ timeout: 1 }, 'commit()', (it) => (kv.atomic as Call).call(kv, it)],
   [{ ifRevision: 1 }, 'check()', (it): unknown => Reflect.apply(kv.atomic().delete, {}, ['k', it])],
 ])('the error for %o names %s', (options, remedy, call) => expectRefusal(call, options, remedy));

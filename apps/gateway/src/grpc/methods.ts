@@ -4,6 +4,7 @@
  * declaration.
  */
 import {
+  checkEncodedTextGuards,
   type Consistency,
   decodeMessage,
   encodeMessage,
@@ -74,7 +75,11 @@ function methodWithGenericCodec<Name extends DeclaredName>(
   name: Name,
 ): Endpoint<GrpcCall> {
   const { request, reply } = operationOf(name);
-  const decode = (message: Buffer) => decodeMessage(request, message) as InputOf<Name>;
+  const decode = (message: Buffer) => {
+    const input = decodeMessage(request, message) as InputOf<Name>;
+    checkEncodedTextGuards(request, message);
+    return input;
+  };
   return calls.endpoint('grpc', name, {
     decode: (call: GrpcCall) => call.read(decode),
     encode: (call, output) => call.respond(encodeMessage(reply, output as ReplyOf<Name>)),

@@ -102,14 +102,11 @@ test.each([
   });
 });
 
-test.each(['users/*', 'users/*/cards/', 'users/${sub}/'])(
-  'the prefix %s gets a warning that it is no pattern',
-  async (prefix) => {
-    expect((await setSchema(prefix, USER)).schema?.warnings).toEqual([
-      expect.stringMatching(/literal text.* begin with "users\/",/),
-    ]);
-  },
-);
+test('a prefix with braces gets a warning that it is no pattern', async () => {
+  expect((await setSchema('users/{id}/', USER)).schema?.warnings).toEqual([
+    expect.stringMatching(/literal text.* begin with "users\/",/),
+  ]);
+});
 
 test('a compressed value is refused, and one with a byte-order mark is not', async () => {
   const answer = await put('u/a', gzipSync(GOOD), { 'content-encoding': 'gzip' });

@@ -41,11 +41,17 @@ export function checkGuards(operation: string, request: unknown): void {
   for (const [name, value] of Object.entries(request ?? {})) {
     if (CONDITION_FIELD.test(name) || (hasBounds && BOUND_FIELD.test(name)))
       checkNamed(value, name);
-    const isEmpty =
-      name === 'mod_revision_in'
-        ? (value as readonly number[]).length === 0
-        : operation === 'DeleteRange' && value === '' && BOUND_FIELD.test(name);
-    if (isEmpty) throw invalid(`${name} is empty: give it a value, or omit it`);
+    if (isEmptyGuard(operation, name, value))
+      throw invalid(`${name} is empty: give it a value, or omit it`);
     if (NESTED_FIELD.test(name)) for (const item of [value].flat()) checkGuards(operation, item);
   }
+}
+
+function isEmptyGuard(operation: string, name: string, value: unknown): boolean {
+  if (name === 'mod_revision_in') return (value as readonly number[]).length === 0;
+  // A list of conditions may be empty, because a program collects it.
+  if (name === 'conditions')
+    return !Array.isArray(value) && Object.keys(value as object).length === 0;
+  if (value !== '') return false;
+  return name === 'if_cluster' || (operation === 'DeleteRange' && BOUND_FIELD.test(name));
 }

@@ -6,6 +6,7 @@ export { hasNames } from './defaults.ts';
 export type { Draft } from './draft.ts';
 export { writeEntryFields, writeEntryJson, writeKeyFields, writeKeyJson } from './entry-writers.ts';
 export { CLEARABLE_FIELDS } from './clearable-fields.ts';
+export { checkEncodedTextGuards, checkTextGuards } from './empty-guards.ts';
 export { FieldError } from './field-error.ts';
 export { declarationTexts } from './gen/comments.ts';
 export { fileDescriptors, standardDescriptors } from './gen/descriptors.ts';

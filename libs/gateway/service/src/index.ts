@@ -110,6 +110,7 @@ export {
   validatedNamespace,
   namespaceOf,
   readOptionsOf,
+  checkLiteralPrefix,
   refuseField,
   revisionOf,
 } from './operations/fields.ts';

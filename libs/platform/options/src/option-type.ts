@@ -226,8 +226,11 @@ export const namespace = optionType(
   (value) => (/^[a-z0-9][a-z0-9._-]{0,62}$/.test(value) ? value : undefined),
 );
 
-export const keyPrefix = optionType('prefix', 'a key prefix of at most 1024 bytes', (value) =>
-  value !== '' && Buffer.byteLength(value) <= 1024 ? value : undefined,
+export const keyPrefix = optionType(
+  'prefix',
+  'a literal key prefix of at most 1024 bytes, without * or ${claim}',
+  (value) =>
+    value !== '' && Buffer.byteLength(value) <= 1024 && !/\*|\$\{/.test(value) ? value : undefined,
 );
 
 /** The URL of an OTLP receiver. A user and password are refused, because they would end up in logs. */

@@ -100,7 +100,8 @@ const demote: ClientCommand = {
   operations: ['MirrorDemote'],
   options: { 'if-cluster': { value: 'ID', text: 'only if mirror status shows this cluster' } },
   async run(session, args) {
-    const request = { if_cluster: args.text('if-cluster') ?? '' };
+    const cluster = args.text('if-cluster');
+    const request = cluster === undefined ? {} : { if_cluster: cluster };
     await printMirror(session, await session.kv.call('MirrorDemote', request));
   },
 };

@@ -1,6 +1,6 @@
 /** Over REST and gRPC, a write with a misspelled option, or a guard or bound without a value, writes nothing. */
 import 'reflect-metadata';
-import { type MessageSchema, type OperationName, operationOf } from '@kvstore/api';
+import { type MessageSchema, operationNames, operationOf } from '@kvstore/api';
 import { GatewayHarness, problemOf } from '../../../test-support/gateway-harness.ts';
 import { GrpcTestClient } from '../../../test-support/grpc-client.ts';
 import { DELETE_PARAMETERS, PUT_PARAMETERS } from '../keys/key-routes.ts';
@@ -45,25 +45,12 @@ function misspellings({ fields }: MessageSchema): [name: string, body: object][]
 const KEY = '/api/v1/keys/a';
 const MERGE_PATCH = { 'content-type': 'application/merge-patch+json' };
 
-test.each<OperationName>([
-  'Put',
-  'Delete',
-  'Patch',
-  'SetTtl',
-  'DeleteRange',
-  'BatchPut',
-  'BatchDelete',
-  'Transaction',
-  'LeaseGrant',
-  'LeaseKeepAlive',
-  'LeaseRevoke',
-  'LockAcquire',
-  'LockRelease',
-  'SeriesAppend',
-  'SeriesDelete',
-  'SchemaSet',
-  'SchemaDelete',
-])('REST: %s refuses each misspelled parameter and field', async (name) => {
+const WRITES = operationNames.filter((name) => {
+  const [route] = operationOf(name).routes;
+  return route !== undefined && route.method !== 'GET';
+});
+
+test.each(WRITES)('REST: %s refuses each misspelled parameter and field', async (name) => {
   const { request, routes } = operationOf(name);
   const route = routes[0]!;
   const target = `${route.method} ${route.path.replaceAll(/\{[^}]*\}/g, '1')}`;
@@ -90,6 +77,7 @@ test.each<[string, object?, object?]>([
 
 const PUT = { type: 'put', key: 'a', value: '' };
 const TRANSACTION = 'POST /api/v1/transaction';
+const DEMOTE = 'POST /api/v1/admin/mirror/demote';
 const CONDITIONS = ['if_exists', 'if_version_match', 'if_revision_match', 'if_value_match'];
 
 type Case = [says: string, request: string, body?: object];
@@ -117,10 +105,25 @@ test.each<Case>([
   }),
   ['conditions, a list', TRANSACTION, { operations: [{ ...PUT, conditions: null }] }],
   ['compare, a list', TRANSACTION, { compare: null, success: [PUT] }],
+  ['if_cluster is empty', DEMOTE, { if_cluster: '' }],
+  ['if_cluster', DEMOTE, { if_cluster: null }],
   ['needs a number', TRANSACTION, { compare: [{ key: 'a', target: 'version', number: null }] }],
 ])('REST: a missing value is refused with "%s"', async (...[says, request, body]) => {
   expect(await refusalOf(request, body)).toContain(says);
 });
+
+test('REST: a merge patch that is a string is refused', async () => {
+  const twiceEncoded = '{"a":1}' as never;
+  expect(await refusalOf(`PATCH ${KEY}`, twiceEncoded, MERGE_PATCH)).toContain('is a JSON string');
+});
+
+const PREFIX_RULES = [
+  ['SchemaSet', 'prefix', { schema: '{}' }],
+  ['SchemaCheck', 'prefix', { schema: '{}' }],
+  ['IndexAdd', 'prefix', { name: 'mail', fields: ['/mail'], unique: true }],
+  ['SinkAdd', 'prefix', { name: 'copy', destination: 'pull' }],
+  ['UserSet', 'namespace_prefix', { username: 'ada', password: 'long-enough-secret' }],
+] as const;
 
 test.each<[string, object, string]>([
   ['Put', { key: 'a', conditions: {} }, 'conditions is empty'],
@@ -130,6 +133,18 @@ test.each<[string, object, string]>([
   ['Transaction', { operations: [{ type: 'DELETE', key: 'a', conditions: [{}] }] }, 'empty'],
   ['Transaction', { compare: [{ key: 'a', target: 'VERSION' }] }, 'needs a number'],
   ['SeriesDelete', { name: 's', from: '0', to: '' }, 'to is empty'],
+  ['DeleteRange', { prefix: '', end: 'logs/2027' }, 'prefix is empty'],
+  ['DeleteRange', { prefix: 'logs/', start: '' }, 'start is empty'],
+  ['DeleteRange', { prefix: 'logs/', end: '' }, 'end is empty'],
+  ['MirrorDemote', { if_cluster: '' }, 'if_cluster is empty'],
+  ['Patch', { key: 'a', patch: JSON.stringify('{"a":1}') }, 'is a JSON string'],
+  ...['users/*', 'users/*/cards/', 'users/${sub}/'].flatMap((prefix) =>
+    PREFIX_RULES.map(([name, field, fields]): [string, object, string] => [
+      name,
+      { ...fields, [field]: prefix },
+      'begin with "users/"',
+    ]),
+  ),
 ])('gRPC: %s refuses %j', async (name, request, says) => {
   await expect(grpc.call(name, request)).rejects.toThrow(says);
 });

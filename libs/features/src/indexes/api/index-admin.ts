@@ -4,6 +4,7 @@ import type { Draft, Index, RequestOf } from '@kvstore/api';
 import { Definitions } from '@kvstore/cluster-client';
 import { conditionFailed, type Failure, isFailure } from '@kvstore/contract';
 import {
+  checkLiteralPrefix,
   afterChange,
   bytesOf,
   type Handler,
@@ -123,6 +124,7 @@ function idOf(request: RequestOf<'IndexGet'>): DefinitionId {
 }
 
 function specOf({ prefix, fields, unique }: RequestOf<'IndexAdd'>): IndexSpec {
+  checkLiteralPrefix(prefix);
   const spec = { prefix: bytesOf(prefix), fields: fields.map(fieldOf), isUnique: unique };
   const specProblem = whyIndexSpecIsInvalid(spec);
   return specProblem === undefined

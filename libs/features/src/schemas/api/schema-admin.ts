@@ -16,6 +16,7 @@ import {
   refuse,
 } from '@kvstore/contract';
 import {
+  checkLiteralPrefix,
   type Handler,
   validatedNamespace,
   type OperationContext,
@@ -60,6 +61,7 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
   const denied = await context.client.refusalOfNeeds(needs, context.timeoutMs);
   if (denied !== undefined) return denied;
   const id = requestedSchemaId(request);
+  checkLiteralPrefix(id.name);
   const requestedRule = COMPATIBILITIES.find((each) => each === request.compatibility);
   if (requestedRule === undefined && request.compatibility !== '') {
     refuseField(`compatibility must be one of ${COMPATIBILITIES.join(', ')}`);
@@ -204,9 +206,9 @@ export async function validateSchema(
   throw new FailureException(conditionFailed('incompatible-schema', detail));
 }
 
-/** A prefix that is written like a permission would leave the intended keys unchecked. */
+/** Braces may be a placeholder, which would leave the intended keys unchecked, or a hash tag of Redis. */
 function warningsOfPrefix(prefix: string): readonly string[] {
-  const pattern = /\*|\$?\{[^{}]*\}/.exec(prefix);
+  const pattern = /\{[^{}]*\}/.exec(prefix);
   if (pattern === null) return [];
   const intended = JSON.stringify(prefix.slice(0, pattern.index));
   return [

@@ -2,6 +2,7 @@
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { isFailure, Limits } from '@kvstore/contract';
 import {
+  checkLiteralPrefix,
   boundPositionBefore,
   bytesOf,
   checkKey,
@@ -43,6 +44,7 @@ export const check: Handler<'SchemaCheck'> = async (request, context) => {
   const time = new TimeLeft(timeoutMs);
   const id = requestedSchemaId(request);
   const { namespace, name: prefix } = id;
+  if (request.schema !== '') checkLiteralPrefix(prefix);
   const cursorScope = ['schema-check', namespace, prefix];
   const from =
     request.cursor === ''

@@ -12,7 +12,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { RequestOf } from '@kvstore/api';
 import { conditionFailed, failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
-import { afterChange, type Handler, type OperationContext, refuseField } from '@kvstore/service';
+import {
+  checkLiteralPrefix,
+  afterChange,
+  type Handler,
+  type OperationContext,
+  refuseField,
+} from '@kvstore/service';
 import type { FoundDefinition } from '@kvstore/state-machine';
 import {
   throwCompacted,
@@ -191,6 +197,7 @@ function settingsOf(
   if (reader !== '' && destination !== PULL)
     refuseField('reader applies only to the destination pull');
   if (reader.length > READER_LENGTH_MAX) refuseField('reader is longer than any principal');
+  checkLiteralPrefix(request.prefix);
   return { ...rangeOf(request), destination, onGap, reader, snapshot, after };
 }
 

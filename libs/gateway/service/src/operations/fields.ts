@@ -134,6 +134,19 @@ export function refuseField(what: string): never {
   refuse(`The field ${what}.`);
 }
 
+/**
+ * Refuses a prefix that is written like a permission, because a rule for that literal text would
+ * cover no key. Stored rules may have such a prefix, so this is only for setting one.
+ */
+export function checkLiteralPrefix(prefix: string, field = 'prefix'): void {
+  const at = prefix.search(/\*|\$\{/);
+  if (at === -1) return;
+  const intended = JSON.stringify(prefix.slice(0, at));
+  refuseField(
+    `${field} is literal text, and takes no * or \${claim}: for all keys that begin with ${intended}, set it to that`,
+  );
+}
+
 export interface ContentFields {
   readonly value: Uint8Array;
   readonly content_type: string;

@@ -29,7 +29,7 @@ import { ALL_LOGINS, assignsRoles, lockoutOf, mapsGroups } from '../../access/lo
 import { storedRole, warningsOfRole, writtenRole } from '../../access/rights/written-role.ts';
 import { changedUser, type UserChange } from '../../access/user-change.ts';
 import { DEFAULT_NAMESPACE } from '../../kv/kv-input.ts';
-import { refuseField } from '../fields.ts';
+import { checkLiteralPrefix, refuseField } from '../fields.ts';
 import { failureOfRejection } from '../../kv/rejection.ts';
 import { namedChanges } from '../named-changes.ts';
 import type { Handlers, OperationContext } from '../operation.ts';
@@ -260,6 +260,7 @@ async function validateAndHashPassword(password: string): Promise<string | undef
 
 async function userChangeOf(request: RequestOf<'UserSet'>): Promise<UserChange> {
   const { username, auth_method: method, password } = request;
+  checkLiteralPrefix(request.namespace_prefix, 'namespace_prefix');
   const changes = namedChanges(request, CLEARABLE_FIELDS.UserSetRequest);
   const hash = await validateAndHashPassword(password);
   const usesPassword = method === '' || method === 'password';
