@@ -137,8 +137,13 @@ describe.each([
   });
 });
 
-test('keyv 5 without its key prefix stores a key as it is given', async () => {
-  const keyv = new Keyv5({ store: store(), namespace: 'one', useKeyPrefix: false });
+test('keyv 5 without its key prefix is refused, unless it has no namespace', async () => {
+  const onError = jest.fn();
+  const named = new Keyv5({ store: store(), namespace: 'one', useKeyPrefix: false });
+  named.on('error', onError);
+  expect(await named.set('bare', 1)).toBe(false);
+  expect(String(onError.mock.calls[0])).toContain('namespace: undefined');
+  const keyv = new Keyv5({ store: store(), namespace: undefined as never, useKeyPrefix: false });
   await keyv.set('bare', 1);
   expect(await keyv.get('bare')).toBe(1);
   expect(await new KvClient(node.rest).namespace('keyv').delete('bare')).toBe(true);

@@ -47,6 +47,10 @@ describe('data in the key of a lock', () => {
     ['update of a derived client', (key) => kv.namespace('default').update(key, () => 'data')],
     ['update of a collection', (key) => kv.collection('', z.string()).update(key, () => 'data')],
     ['update of a counter', (key) => kv.counter(key).update(() => 1)],
+    ['put with keep', (key) => kv.put(key, 'data', { ttl: 'keep' })],
+    ['putStream with keep', (key) => kv.putStream(key, new Blob(['data']), { ttl: 'keep' })],
+    ['atomic with keep', (key) => kv.atomic().set(key, 'data', { ttl: 'keep' }).commit()],
+    ['transact with keep', (key) => kv.transact((tx) => tx.put(key, 'data', { ttl: 'keep' }))],
   ])('%s is refused', async (key, update) => {
     await expect(kv.withLock(key, () => update(key))).rejects.toMatchObject({
       code: 'INVALID_ARGUMENT',
@@ -67,6 +71,8 @@ describe('data in the key of a lock', () => {
     const { lease } = await kv.lock('put');
     await kv.put('put', 'first', { lease });
     await kv.put('attached', '', { lease });
+    await kv.put('given', 'first', { ttl: 'keep' });
+    await kv.namespace('other').put('put', 'data', { ttl: 'keep' });
     for (const key of ['given', 'put', 'attached']) {
       await kv.update(key, () => 'second');
       expect(await kv.get(key)).toMatchObject({ value: 'second', lease: expect.any(Number) });

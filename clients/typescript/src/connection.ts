@@ -131,7 +131,7 @@ export class Connection {
       wire: options.fetch ? byFetch : preferSockets(byFetch, tracing),
       tracing,
     });
-    this.pipeline = new Pipeline(transport);
+    this.pipeline = new Pipeline(transport, this.locks);
     this.#socketClass = options.WebSocket;
   }
 

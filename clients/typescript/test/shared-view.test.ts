@@ -78,18 +78,14 @@ test.each([
   expect(error?.message).toContain('subscribe with current: true');
 });
 
-test('without order, a view of an index or in reverse warns once, and a paged one fails', async () => {
-  const warn = jest.spyOn(console, 'warn').mockReturnValue();
+test('without order, a view of an index or in reverse fails', async () => {
   const viewOf = (args: string) =>
     sharedView(scripted().client, { query: documentWith(`current: true limit: 5 ${args}`) });
-  await loaded(viewOf('reverse: false'));
-  expect(warn).not.toHaveBeenCalled();
+  expect(await loaded(viewOf('reverse: false'))).toMatchObject({ status: 'ready' });
   for (const args of ['index: "a"', 'reverse: true']) {
-    expect(await loaded(viewOf(args))).toMatchObject({ status: 'ready' });
-    expect((await loaded(viewOf(args).paged())).error?.message).toContain('needs the field order');
+    for (const view of [viewOf(args), viewOf(args).paged()])
+      expect((await loaded(view)).error?.message).toContain('needs the field order');
   }
-  expect(warn.mock.calls).toEqual([[expect.stringContaining('unless it selects order')]]);
-  warn.mockRestore();
 });
 
 test.each([

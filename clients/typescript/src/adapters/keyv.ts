@@ -183,17 +183,17 @@ export class KeyvKvStore {
     return prefixOf(this.#keyvNamespace);
   }
 
-  /**
-   * Maps a keyv key to the store's key. Keyv 5 has already prepended its namespace, unless its
-   * `useKeyPrefix` is off.
-   */
+  /** Maps a keyv key to the store's key. Keyv 5 has already prepended its namespace. */
   #storeKeyOf(key: string): string {
     checkText(key, 'the key');
     if (!this.#isKeyv5) return cacheKeyOf(this.#prefix, key);
     const keyv5Prefix = `${this.#keyvNamespace}:`;
-    return key.startsWith(keyv5Prefix)
-      ? cacheKeyOf(this.#prefix, key.slice(keyv5Prefix.length))
-      : cacheKeyOf('', key);
+    if (key.startsWith(keyv5Prefix)) return cacheKeyOf(this.#prefix, key.slice(keyv5Prefix.length));
+    if (this.#keyvNamespace === undefined) return cacheKeyOf('', key);
+    // Such a key would be shared with other namespaces, and `clear` would not find it.
+    throw invalid(
+      `useKeyPrefix: false would store keys outside of the namespace ${describeValue(this.#keyvNamespace)}: remove that option, or add namespace: undefined to keep the stored keys`,
+    );
   }
 
   /**

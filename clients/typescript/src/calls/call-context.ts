@@ -148,10 +148,20 @@ export class CallContext {
     checkOptions(options, CALL_RULES);
     const call = buildHttpCall(name, request, { namespace: this.namespace });
     if (call.isWrite) checkGuards(name, request);
+    if (name === 'Put' || name === 'Transaction') this.#checkKeptTtls(request);
     const given = callOptionsOf(options);
     return (credentials = this.credentials, callOptions = given) =>
       this.pipeline.transport.run(call, credentials, callOptions, (answer, followsUnknown) =>
         parseReply(name, answer, followsUnknown),
       );
+  }
+
+  #checkKeptTtls(fields: object): void {
+    const request = fields as Partial<RequestOf<'Put'> & RequestOf<'Transaction'>>;
+    const { namespace, operations, success, failure } = request;
+    for (const put of [request, operations, success, failure].flat()) {
+      if (put?.keep_ttl === true)
+        this.pipeline.locks.checkKeptTtl(namespace || this.namespace, put.key ?? '');
+    }
   }
 }

@@ -12,8 +12,14 @@ import { GET_BATCH_KIND, type GetItem, WRITE_BATCH_KIND, type WriteItem } from '
 
 const LARGE_CONCURRENCY_MAX = 4;
 
+export interface KeptTtlGuard {
+  /** Throws to refuse a put that keeps the time to live or lease of this key. */
+  checkKeptTtl(namespace: string, key: string): void;
+}
+
 export class Pipeline {
   readonly transport: Transport;
+  readonly locks: KeptTtlGuard;
   /** Makes calls on the same key take effect in the order in which they were made. */
   readonly order: CallOrder;
   readonly mergedWrites: MergedWrites;
@@ -24,8 +30,9 @@ export class Pipeline {
   readonly #slots = new Slots(LARGE_CONCURRENCY_MAX);
   readonly #writes: Batches<WriteItem>;
 
-  constructor(transport: Transport) {
+  constructor(transport: Transport, locks: KeptTtlGuard) {
     this.transport = transport;
+    this.locks = locks;
     this.order = new CallOrder(transport);
     this.mergedWrites = new MergedWrites(transport, this.order);
     this.#writes = new Batches(transport, WRITE_BATCH_KIND, this.#slots);

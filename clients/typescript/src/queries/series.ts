@@ -18,10 +18,8 @@ import {
   typeOf,
 } from '../model/checks.ts';
 import { checkDuration, type Duration, millisecondsOf, wholeSeconds } from '../model/duration.ts';
-import { lacksField } from '../model/earlier-release.ts';
 import { type Checked, checkGuards } from '../model/guards.ts';
 import { CALL_RULES, type CallOptions } from '../model/options.ts';
-import { warnOnce } from '../runtime/warnings.ts';
 import { type Caller, replyPages } from './analytics.ts';
 import { SampleClock } from './sample-clock.ts';
 
@@ -37,7 +35,7 @@ export interface Sample {
 export interface NewSample {
   /**
    * By default the time of the call, by the clock of this machine. A sample without a time never
-   * replaces another, except through a gateway of version 0.2.0.
+   * replaces another.
    */
   readonly time?: Date | number;
   readonly value: number;
@@ -59,7 +57,7 @@ export interface TimeRange {
 /** The options of a read. `timeout` applies to each page separately. */
 export interface SeriesReadOptions extends TimeRange, CallOptions {
   /** The length of a bucket, such as `'5m'`. Without it, raw samples are returned. */
-  readonly step?: Duration;
+  readonly step?: Exclude<Duration, number>;
   /** The function that computes the value of a bucket. Default: `avg`. */
   readonly aggregate?: SeriesAggregate;
   readonly revision?: number;
@@ -73,11 +71,28 @@ export interface SeriesReadOptions extends TimeRange, CallOptions {
 const SAMPLES_SEPARATOR = '/@samples/';
 const PAGE_SIZE = 10_000;
 
-const checkTime = rule(
+const checkMilliseconds = rule(
   'a Date, or whole milliseconds since 1970',
   (time) =>
     (typeof time === 'number' || typeOf(time) === 'Date') && Number.isSafeInteger(Number(time)),
 );
+
+function checkTime(time: unknown, name: string): void {
+  checkMilliseconds(time, name);
+  // As seconds, these are the years 2001 to 2096.
+  if (typeof time !== 'number' || time < 1e9 || time >= 4e9) return;
+  throw invalid(
+    `${name} looks like seconds, but a number is milliseconds: multiply ${time} by 1000, or pass a Date`,
+  );
+}
+
+/** A number would be seconds as a duration, beside times that are milliseconds. */
+function checkStep(step: unknown, name: string): void {
+  if (typeof step === 'number')
+    throw invalid(`${name} needs a unit: write '${step}s' or '${step}ms'`);
+  checkDuration(step, name);
+}
+
 const checkValue = rule('a finite number', Number.isFinite);
 const SAMPLE_RULES: Rules = { time: checkTime, value: checkValue };
 const APPEND_RULES: Rules = {
@@ -89,7 +104,7 @@ const RANGE_RULES: Rules = { from: checkTime, to: checkTime };
 const LATEST_RULES: Rules = {
   ...CALL_RULES,
   ...RANGE_RULES,
-  step: checkDuration,
+  step: checkStep,
   aggregate: checkText,
   revision: checkCount,
 };
@@ -124,25 +139,7 @@ export class Series {
       retention_seconds: wholeSeconds(retention),
       idempotency_key: idempotencyKey,
     };
-    const { revision = 0 } = await this.#kv
-      .call('SeriesAppend', request, callOptions)
-      .catch((error: unknown) => {
-        // Samples without a time carry `keep_others`, so that they replace no other sample. An old
-        // gateway refuses that field, so retry without it.
-        if (!lacksField(error, 'keep_others')) throw error;
-        warnOnce(
-          'a gateway of version 0.2.0 lets a sample without a time replace that of another client in the same millisecond: upgrade it',
-        );
-        const samplesWithoutFlag = request.samples.map(({ time_ms, value }) => ({
-          time_ms,
-          value,
-        }));
-        return this.#kv.call(
-          'SeriesAppend',
-          { ...request, samples: samplesWithoutFlag },
-          callOptions,
-        );
-      });
+    const { revision = 0 } = await this.#kv.call('SeriesAppend', request, callOptions);
     return { revision };
   }
 
@@ -152,7 +149,6 @@ export class Series {
    */
   #inputsOf(samples: readonly NewSample[]): readonly SampleInput[] {
     for (const sample of samples) checkMembers(sample, 'a sample', SAMPLE_RULES);
-    warnOfSeconds(samples[0]?.time, 'the time of a sample');
     const untimed = samples.filter(({ time }) => time === undefined);
     // Reserve consecutive milliseconds, one for each sample without a time.
     let nextTimeMs = this.#clock.reserve(this.name, untimed.length);
@@ -180,13 +176,6 @@ export class Series {
       limit = Infinity,
       ...callOptions
     } = options;
-    warnOfSeconds(from, 'from');
-    warnOfSeconds(to, 'to');
-    if (typeof step === 'number') {
-      warnOnce(
-        "a numeric step means seconds, although times are milliseconds: write its unit, as in '60s' or '500ms'",
-      );
-    }
     const request = {
       name: this.name,
       limit: Math.min(limit, PAGE_SIZE),
@@ -259,17 +248,6 @@ export class Series {
  */
 function boundOf(time: Date | number): string {
   return typeof time === 'object' ? time.toISOString() : String(time);
-}
-
-/**
- * Warns if a time looks like seconds instead of milliseconds. As seconds, 1e9 to 4e9 are the years
- * 2001 to 2096.
- */
-function warnOfSeconds(time: Date | number | undefined, name: string): void {
-  if (typeof time !== 'number' || time < 1e9 || time >= 4e9) return;
-  warnOnce(
-    `${name} looks like seconds, but is read as milliseconds, in 1970: multiply it by 1000, or pass a Date`,
-  );
 }
 
 /**

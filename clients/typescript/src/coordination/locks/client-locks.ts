@@ -77,12 +77,18 @@ export class ClientLocks {
    */
   checkUpdatable({ key, lease, size }: Entry): void {
     if (lease === undefined || size > 0) return;
-    for (const { lock, hasValue } of this.#uses) {
-      if (hasValue || lock?.name !== key || lock.lease.id !== lease) continue;
-      throw invalid(
-        `${describeValue(key)} is a lock that this client holds, so its data would be deleted at the release: give the lock another name, or use update() alone, which is atomic`,
+    if (this.#emptyLocksNamed(key).some((lock) => lock.lease.id === lease))
+      throw dataInLockError(key, 'use update() alone, which is atomic');
+  }
+
+  /** The same for a put with `ttl: 'keep'`. */
+  checkKeptTtl(namespace: string, key: string): void {
+    const isHeld = (lock: Lock) => lock.namespaceName === namespace && !lock.signal.aborted;
+    if (this.#emptyLocksNamed(key).some(isHeld))
+      throw dataInLockError(
+        key,
+        "describe its holder with { lease: lock.lease } instead of 'keep'",
       );
-    }
   }
 
   /**
@@ -98,6 +104,12 @@ export class ClientLocks {
     for (const { lock, hasJob } of uses()) {
       if (hasJob && lock !== undefined) stopRenewing(lock.lease);
     }
+  }
+
+  #emptyLocksNamed(key: string): Lock[] {
+    return [...this.#uses].flatMap(({ lock, hasValue }) =>
+      !hasValue && lock?.name === key ? lock : [],
+    );
   }
 
   #track<Result>({ borrower }: LockUse, call: Promise<Result>): Promise<Result> {
@@ -117,6 +129,12 @@ export class ClientLocks {
     this.#uses.add(use);
     return use;
   }
+}
+
+function dataInLockError(key: string, alternative: string): Error {
+  return invalid(
+    `${describeValue(key)} is a lock that this client holds, so its data would be deleted at the release: give the lock another name, or ${alternative}`,
+  );
 }
 
 /** Returns what a lock needs of the client `kv`, which has this context. */

@@ -6,7 +6,6 @@
 import { invalid } from '../../model/checks.ts';
 import { KvError, type KvErrorCode } from '../../model/errors.ts';
 import { deferred } from '../../runtime/deferred.ts';
-import { warnOnce } from '../../runtime/warnings.ts';
 import type { ViewSource } from '../view/source.ts';
 import { cachedView } from '../view/view-cache.ts';
 import type { View } from '../view/view.ts';
@@ -22,9 +21,7 @@ const NO_SNAPSHOT =
   'a sharedView begins with a snapshot: subscribe with current: true, and give the variable of fromRevision no value';
 
 const NO_ORDER =
-  'a sharedView with index or reverse is sorted by key unless it selects order: add order to events { type key }';
-const PAGED_WITHOUT_ORDER =
-  'a paged sharedView with index or reverse needs the field order: add it to events { type key }';
+  'a sharedView with index or reverse needs the field order: add it to events { type key }';
 
 interface DocumentPayload<Data, Variables> extends Omit<Payload, 'query' | 'variables'> {
   readonly query: TypedDocument<Data, Variables>;
@@ -39,7 +36,7 @@ interface GraphqlError {
 /**
  * `client` must have been created with `resuming()`. The subscription must set `current: true`,
  * pass a variable as `fromRevision`, and select `revision`, `snapshot { first last }` and `events {
- * type key }`. The same client, document and variables return the same view. With a typed document,
+ * type key }`, with `order` if it has `index` or `reverse`. The same client, document and variables return the same view. With a typed document,
  * the entries have the type of its events.
  */
 export function sharedView<Event extends KeyEvent = KeyEvent>(
@@ -57,11 +54,7 @@ export function sharedView(
 ): View<unknown> {
   const request = { ...payload, query: textOf(payload.query), variables: { ...payload.variables } };
   const sourceOf = (otherLimit?: number) =>
-    otherLimit === undefined
-      ? subscriptionSource(client, request, () => warnOnce(NO_ORDER))
-      : subscriptionSource(client, withLimit(request, otherLimit), () => {
-          throw invalid(PAGED_WITHOUT_ORDER);
-        });
+    subscriptionSource(client, otherLimit === undefined ? request : withLimit(request, otherLimit));
   return cachedView(client, request, { limit: limitOf(request), sourceOf });
 }
 
@@ -70,11 +63,7 @@ function limitOf(request: Payload): number | undefined {
   return typeof limit === 'number' ? limit : undefined;
 }
 
-function subscriptionSource(
-  client: SubscribingClient,
-  request: Payload,
-  onMissingOrder: () => void,
-): ViewSource<KeyEvent> {
+function subscriptionSource(client: SubscribingClient, request: Payload): ViewSource<KeyEvent> {
   return async (publish, signal, setConnected) => {
     if (hasOneWatch(request) && !argumentOf(request, 'current')) throw invalid(NO_SNAPSHOT);
     const needsOrder = Boolean(argumentOf(request, 'index') || argumentOf(request, 'reverse'));
@@ -95,7 +84,8 @@ function subscriptionSource(
         return;
       }
       const entries = view.sorted;
-      if (needsOrder && entries[0] !== undefined && !('order' in entries[0])) onMissingOrder();
+      if (needsOrder && entries[0] !== undefined && !('order' in entries[0]))
+        throw invalid(NO_ORDER);
       hasSnapshot = true;
       setConnected(true);
       publish({ entries, positions: entries, revision: change.revision });
