@@ -100,15 +100,38 @@ class Operations(unittest.TestCase):
             self.assertEqual(reason_of({'code': 'CONDITION_FAILED', 'detail': detail}), reason)
 
     def test_a_counter_is_a_number(self):
-        self.kv.put('json', 1)
-        self.assertEqual((self.kv.counter('text').get(), self.kv.counter('text').increment()), (0, 1))
-        for key, stored in (('text', '10'), ('json', 10)):
+        self.kv.put('text', '1')
+        self.assertEqual((self.kv.counter('json').get(), self.kv.counter('json').increment()), (0, 1))
+        for key in ('text', 'json'):
             self.assertEqual(self.kv.counter(key).update(lambda count: count * 10), 10)
-            self.assertEqual((self.kv.get(key).value, self.kv.increment(key)), (stored, 11))
+            self.assertEqual((self.kv.get(key).value, self.kv.increment(key)), (10, 11))
         self.kv.put('word', 'ten')
         for refused in (self.kv.counter('word').get, lambda: self.kv.counter('text').update(lambda count: count / 2)):
             with self.assertRaisesRegex(KvError, 'counter'):
                 refused()
+
+    def test_an_update_of_a_counter_stores_a_counter(self):
+        for stored, change, expected in (
+            (5, lambda count: count + 1, 6),
+            (5, lambda count: str(count + 1), '6'),
+            ('5', lambda count: count * 2, 10),
+            ('5', lambda text: text + '5', '55'),
+        ):
+            self.kv.put('n', stored)
+            self.kv.update('n', change)
+            self.assertEqual((self.kv.get('n').value, self.kv.increment('n')), (expected, int(expected) + 1))
+
+    def test_an_update_that_only_changes_its_argument_is_refused(self):
+        self.kv.put('cart', ['tea'])
+        for key, change in (('cart', lambda items: items.append('milk')), ('cart', list.pop), ('new', lambda items: items.append(1))):
+            with self.assertRaisesRegex(KvError, 'changed its argument'):
+                self.kv.update(key, change, default=[])
+        self.assertIsNone(self.kv.update('cart', lambda items: None))
+
+    def test_an_update_keeps_the_digits_of_an_integer(self):
+        self.kv.put('doc', {'id': 1234567890123456789, 'n': 1})
+        self.kv.update('doc', lambda doc: {**doc, 'n': 2})
+        self.assertEqual(self.kv.get('doc').value, {'id': 1234567890123456789, 'n': 2})
 
     def test_an_increment_sets_a_ttl_only_when_it_creates_the_key(self):
         self.kv.counter('n').increment(ttl=600)

@@ -274,6 +274,17 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await kv.call('SchemaDelete', { prefix: 'checked/' });
   });
 
+  test('an integer beyond 2^53 keeps its digits when JSON is formatted and saved', async () => {
+    await kv.put('new/id', { id: 1_234_567_890_123_456_789n, n: 1 });
+    await page.open(gateway, '#keys?key=new/id');
+    await holds(`document.querySelector('textarea')?.value.includes('1234567890123456789')`);
+    await page.fill('Value', '{"id":1234567890123456789,"n":2}');
+    await page.click('Format');
+    await page.click('Save');
+    await page.shows('Saved as version 2');
+    expect((await kv.get('new/id'))?.text()).toMatch(/"id": ?1234567890123456789,\s*"n": ?2/);
+  });
+
   test('YAML is formatted with its comments, and checked', async () => {
     await page.open(gateway, '#keys');
     await page.openKey('new/limits.yaml');

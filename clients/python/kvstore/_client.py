@@ -23,6 +23,7 @@ from ._lease import Lease, Lock, LockId
 from ._listing import Listing
 from ._token import with_creators_context
 from ._transaction import Transaction
+from ._update import changed_value
 from ._watch import Watch
 
 Consistency = Literal['linearizable', 'lease', 'session', 'eventual']
@@ -170,7 +171,7 @@ class KvClient:
         """Replaces the value by `change(value)`, and returns the revision. A missing key has a copy of `default`.
 
         `change` is called again when another write came first, until the timeout of the client is over. If it returns None,
-        nothing is written. Time to live or lease, tags and content type stay, unless the options have others.
+        nothing is written, and it must not have changed its argument. Time to live or lease, tags and content type stay, unless the options have others.
         """
         if not callable(change):
             raise invalid(f'change must be a function, not {type(change).__name__}')
@@ -180,7 +181,7 @@ class KvClient:
         while True:
             entry = self.get(key)
             self._refuse_own_lock(entry)
-            value = change(copy.deepcopy(default) if entry is None else entry.value)
+            value = changed_value(change, entry, default)
             if value is None:
                 return None
             try:
@@ -217,7 +218,7 @@ class KvClient:
         return int(self._api.call('DELETE', '/keys', check_deleted_range(prefix, start, end))['deleted'])
 
     def increment(self, key: str, by: int = 1, *, ttl: Optional[int] = None) -> int:
-        """Adds to an integer, which a missing key has as 0, and returns the sum. A new key is text: see `counter`.
+        """Adds to an integer, which a missing key has as 0, and returns the sum. The key is then JSON.
 
         `ttl` applies only if this creates the key.
         """

@@ -1,18 +1,15 @@
-"""An integer as a number. The store keeps one that `increment` has created as text, which `get` and `update` return as a `str`."""
+"""An integer as a number, whether it is stored as JSON or as text."""
 
 from __future__ import annotations
 
-import re
 from typing import TYPE_CHECKING, Any, Callable, Optional
 
 from ._checks import check_text
+from ._entry import INTEGER_MAX, is_integer_text
 from ._errors import invalid
 
 if TYPE_CHECKING:
     from ._client import KvClient
-
-# What the store accepts for an addition.
-_INTEGER_MAX = 2**53 - 1
 
 
 class Counter:
@@ -37,16 +34,15 @@ class Counter:
         def write(value: Any) -> Any:
             nonlocal result
             result = change(self._integer_of(value))
-            if type(result) is not int or abs(result) > _INTEGER_MAX:
+            if type(result) is not int or abs(result) > INTEGER_MAX:
                 raise invalid(f'the new value of a counter must be an integer below 2**53, not {result!r}')
-            # The content type stays, for programs that read the key with `get`.
-            return result if isinstance(value, int) else str(result)
+            return result
 
-        self._client.update(self.key, write, default='0')
+        self._client.update(self.key, write, default=0)
         return result
 
     def _integer_of(self, value: Any) -> int:
         text = value.decode(errors='replace') if isinstance(value, bytes) else str(value)
-        if re.fullmatch('-?[0-9]{1,16}', text) and abs(int(text)) <= _INTEGER_MAX:
+        if is_integer_text(text):
             return int(text)
         raise invalid(f'{self.key!r} is not a counter: its value is {text[:40]!r}')

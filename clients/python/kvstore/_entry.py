@@ -14,6 +14,8 @@ from ._errors import KvError, invalid
 
 # Larger values are sent and read by themselves.
 SMALL_MAX = 320 * 1024
+# What the store accepts for an addition.
+INTEGER_MAX = 2**53 - 1
 _BYTES = 'application/octet-stream'
 _BYTES_LIKE = (bytes, bytearray, memoryview)
 
@@ -97,7 +99,15 @@ def kept_format(entry: Entry, value: Any) -> tuple[Optional[str], Optional[str]]
     kind = entry.content_type or _BYTES
     if isinstance(value, _BYTES_LIKE):
         return (kind if entry.content_encoding or not _is_json(kind) else None), entry.content_encoding
+    if is_integer_text(value) and type(entry.value) is int:
+        # Digits that replace a counter are stored as text, because `increment` refuses a JSON string.
+        return None, None
     return (kind if _is_json(kind) or (isinstance(value, str) and kind != _BYTES) else None), None
+
+
+def is_integer_text(value: Any) -> bool:
+    """Whether the store can add to this text."""
+    return isinstance(value, str) and re.fullmatch('-?[0-9]{1,16}', value) is not None and abs(int(value)) <= INTEGER_MAX
 
 
 def _is_json(content_type: str) -> bool:

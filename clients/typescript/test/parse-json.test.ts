@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { fromJson } from '../src/model/json.ts';
+import { fromJson, toJson } from '../src/model/json.ts';
 
 test('a name with an escape is not confused with a name from an earlier text', () => {
   const earlier = fromJson('{"a":1,"por\\\\":1}');
@@ -32,4 +32,25 @@ test('a text with escaped names may have any depth, and its syntax is checked', 
   const deep = `${'['.repeat(50_000)}{"\\n" :1}${']'.repeat(50_000)}`;
   expect(Array.isArray(fromJson(deep))).toBe(true);
   expect(() => fromJson('{"\\n":1,}')).toThrow(/JSON/);
+});
+
+test.each([
+  ['9007199254740992', 2 ** 53],
+  ['9007199254740993', 9_007_199_254_740_993n],
+  ['-1234567890123456789', -1_234_567_890_123_456_789n],
+  ['1234567890123456800', 1_234_567_890_123_456_800],
+  ['1000000000000000000000', 10n ** 21n],
+  ['0.1234567890123456', 0.123_456_789_012_345_6],
+  ['"id: 1234567890123456789"', 'id: 1234567890123456789'],
+])('%s is read exactly, and written back unchanged', (text, value) => {
+  expect(fromJson(text)).toBe(value);
+  for (const document of [text, `[${text},${text}]`, `{"€":"€","a":${text}}`])
+    expect(toJson(fromJson(document))).toBe(document);
+});
+
+test('random integers keep their digits', () => {
+  const roundTrip = fc.property(fc.bigInt({ min: -(2n ** 80n), max: 2n ** 80n }), (integer) => {
+    expect(toJson(fromJson(`{"id":\n${integer} }`))).toBe(`{"id":${integer}}`);
+  });
+  fc.assert(roundTrip, { numRuns: 1_000 });
 });

@@ -56,7 +56,7 @@ export class Output {
   }
 
   async printJson(...values: readonly unknown[]): Promise<void> {
-    await this.write(values.map((value) => `${JSON.stringify(value)}\n`).join(''));
+    await this.write(values.map((value) => `${jsonOf(value)}\n`).join(''));
   }
 
   /** Further calls with the same columns continue the table. */
@@ -93,7 +93,7 @@ export class Output {
   ): Promise<void> {
     let text = '';
     for await (const item of items) {
-      text += `${JSON.stringify(toJson(item))}\n`;
+      text += `${jsonOf(toJson(item))}\n`;
       // Flush by size, not by line count, because one line can have 16 MiB.
       if (text.length < BUFFER_CHARS) continue;
       await this.write(text);
@@ -171,9 +171,21 @@ async function* batchesOf<Item>(items: AsyncIterable<Item>): AsyncGenerator<read
 /** The maximum length of a table cell on a terminal. */
 const CELL_MAX = 100;
 
+/** The data of a job may have a `bigint`. A replacer is slow, so it is only the second try. */
+function jsonOf(value: unknown): string {
+  try {
+    return JSON.stringify(value);
+  } catch {
+    const { rawJSON } = JSON as unknown as { readonly rawJSON: (text: string) => unknown };
+    return JSON.stringify(value, (_name, each: unknown) =>
+      typeof each === 'bigint' ? rawJSON(String(each)) : each,
+    );
+  }
+}
+
 function cellOf(value: unknown): string {
   if (value === undefined || value === null) return '';
-  const text = typeof value === 'string' ? value : JSON.stringify(value);
+  const text = typeof value === 'string' ? value : jsonOf(value);
   const line = escapeControls(text);
   return process.stdout.isTTY && line.length > CELL_MAX ? `${line.slice(0, CELL_MAX - 1)}…` : line;
 }

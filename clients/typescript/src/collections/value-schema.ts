@@ -4,6 +4,7 @@
  *
  * Invariant: a value that may be written can be read again.
  */
+import { fingerprintOf, refuseMutation } from '../keys/mutations.ts';
 import { isThenable, rule } from '../model/checks.ts';
 import type { Entry } from '../model/entry.ts';
 import { KvError } from '../model/errors.ts';
@@ -88,12 +89,14 @@ export class ValueSchema {
     const { input, result } = await this.#validateStored(entry.value, entry.contentType);
     const output = outputOrThrow(entry.key, result);
     const stripped = findStripped(input, output);
-    if (stripped === undefined) return change(output);
     // `stripped.output` is `output` with marks on its nested objects, so that a stripped member can
     // return to its object even if `change` moves that object.
-    const changedValue = await change(stripped.output);
-    return changedValue === undefined
-      ? undefined
+    const argument = stripped === undefined ? output : stripped.output;
+    const original = fingerprintOf(argument);
+    const changedValue = await change(argument);
+    refuseMutation(argument, changedValue, () => original);
+    return changedValue === undefined || stripped === undefined
+      ? changedValue
       : this.#restoreUnknownMembers(entry.key, changedValue, stripped);
   }
 

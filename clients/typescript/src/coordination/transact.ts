@@ -8,6 +8,7 @@
  * commit was sent.
  */
 import type { UnfinishedWrites } from '../calls/call-order.ts';
+import { needsString } from '../keys/text-counters.ts';
 import { checkFunction, checkOptions } from '../model/checks.ts';
 import { ConflictBackoff } from '../model/conflicts.ts';
 import { millisecondsOf } from '../model/duration.ts';
@@ -94,7 +95,9 @@ class TransactCall<Result> {
       const result = await this.#turns.holdDuring(() => work(tx));
       hasWorkReturned = true;
       tx.end();
-      return await this.#commit(tx, snapshot, result);
+      const keys = tx.concatenatedKeys();
+      const again = keys.length === 0 ? undefined : await this.#runWithCounters(snapshot, keys);
+      return await this.#commit(again?.tx ?? tx, snapshot, again ? again.result : result);
     } catch (thrown) {
       tx.end();
       this.#passedTimeMs = snapshot.passedTimeMs;
@@ -102,6 +105,24 @@ class TransactCall<Result> {
       if (this.#job && !hasWorkReturned && !(await hasFailedRead(snapshot)))
         this.#job.onWorkFailed();
       throw thrown;
+    }
+  }
+
+  /** Reads `keys` as numbers. Returns undefined if the function was written for their texts. */
+  async #runWithCounters(
+    snapshot: Snapshot,
+    keys: readonly string[],
+  ): Promise<{ readonly tx: BufferedTransaction; readonly result: Result } | undefined> {
+    const tx = new BufferedTransaction(this.#host.kv, snapshot, keys);
+    const work = this.#work;
+    try {
+      const result = await this.#turns.holdDuring(() => work(tx));
+      return tx.writesCounter() ? { tx, result } : undefined;
+    } catch (thrown) {
+      if (needsString(thrown)) return undefined;
+      throw thrown;
+    } finally {
+      tx.end();
     }
   }
 

@@ -7,10 +7,12 @@ import {
   holdingComparison,
   putOperation,
 } from '../keys/atomic.ts';
+import { asCounter, mayBeConcatenated } from '../keys/text-counters.ts';
 import { checkName, describeValue, invalid } from '../model/checks.ts';
 import { Entry } from '../model/entry.ts';
 import { KvError } from '../model/errors.ts';
 import type { CallOptions } from '../model/options.ts';
+import { JSON_TYPE } from '../model/value.ts';
 import type { HostClient } from './host.ts';
 import type { Footprint } from './key-turns.ts';
 import { copyOfData } from './queue/job-data.ts';
@@ -56,9 +58,14 @@ export class BufferedTransaction implements Transaction {
   readonly #writes = new Map<string, TransactionOperation>();
   readonly #fences: Compare[] = [];
   readonly #jobs: TransactionJobs;
+  /** The keys whose integer text is read as a number: see `text-counters.ts`. */
+  readonly #counters: readonly string[];
+  /** The entries that `get` has read from the snapshot. */
+  readonly #entries = new Map<string, Entry>();
   #hasEnded = false;
 
-  constructor(kv: HostClient, snapshot: Snapshot) {
+  constructor(kv: HostClient, snapshot: Snapshot, counters: readonly string[] = []) {
+    this.#counters = counters;
     this.#kv = kv;
     this.#snapshot = snapshot;
     this.#jobs = new TransactionJobs(snapshot, this.#writes);
@@ -68,7 +75,7 @@ export class BufferedTransaction implements Transaction {
     this.#checkOpen();
     checkName(key, 'the key');
     const write = this.#writes.get(key);
-    if (write === undefined) return (await this.#snapshot.get(key)) as Entry<Value> | undefined;
+    if (write === undefined) return (await this.#read(key)) as Entry<Value> | undefined;
     if (write.type === 'delete') return undefined;
     return new Entry({ ...write, namespace: this.#kv.namespaceName });
   }
@@ -123,6 +130,19 @@ export class BufferedTransaction implements Transaction {
     this.#hasEnded = true;
   }
 
+  /** The keys that may be counters, which the function has added to as if they were numbers. */
+  concatenatedKeys(): string[] {
+    return [...this.#writes.values()].flatMap(({ key, content_type: type, value }) => {
+      const entry = this.#entries.get(key);
+      return entry && type === 'text/plain' && mayBeConcatenated(entry, value) ? key : [];
+    });
+  }
+
+  /** Whether one of the keys that were read as numbers is written as JSON. */
+  writesCounter(): boolean {
+    return this.#counters.some((key) => this.#writes.get(key)?.content_type === JSON_TYPE);
+  }
+
   /** Waits for all reads. Returns undefined if there is nothing to commit. */
   async footprint(): Promise<Footprint | undefined> {
     await this.#jobs.finished();
@@ -154,6 +174,13 @@ export class BufferedTransaction implements Transaction {
       'LEASE_NOT_FOUND',
       `nothing was changed: ${describeValue(lost.key)} is no longer held`,
     );
+  }
+
+  async #read(key: string): Promise<Entry | undefined> {
+    const entry = await this.#snapshot.get(key);
+    if (entry === undefined) return undefined;
+    this.#entries.set(key, entry);
+    return this.#counters.includes(key) ? asCounter(entry) : entry;
   }
 
   #layoutOf<Data>(queue: QueueRef<Data>, method: string): Layout {

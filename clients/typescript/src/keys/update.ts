@@ -1,7 +1,7 @@
 /** `kv.update`: a read and a conditional write, which are repeated until no other write comes between them. */
 import type { CallContext } from '../calls/call-context.ts';
 import { buildGetItem, buildPutItem, type StringForm } from '../calls/single-keys.ts';
-import { checkFunction, checkOptions, invalid } from '../model/checks.ts';
+import { checkFunction, checkOptions } from '../model/checks.ts';
 import { ConflictBackoff, isLostRace } from '../model/conflicts.ts';
 import type { Entry } from '../model/entry.ts';
 import {
@@ -13,6 +13,8 @@ import {
 import { isBytes, roundTripsAs, tryParseJson } from '../model/value.ts';
 import type { Written } from '../model/written.ts';
 import { sleep } from '../runtime/timer.ts';
+import { fingerprintOf, refuseMutation } from './mutations.ts';
+import { asCounter, isIntegerText, mayBeConcatenated, needsString } from './text-counters.ts';
 
 /** The result of the function of an `update`: the new value, or nothing to leave the key unchanged. */
 export type Updated<Value> = Value | void | PromiseLike<Value | void>;
@@ -65,10 +67,9 @@ function readAndWrite<Value>(
       const entry = found && (await context.withLargeValue(found, read.options));
       // `holdDuring` gives up the position if `change` takes too long. Otherwise a `change` that
       // awaits another call on this key would deadlock.
-      const current = entry?.value;
-      const value = await queuePosition.holdDuring(change(current, entry));
+      const changing = entry ? changedValue(entry, change) : change(undefined, undefined);
+      const value = await queuePosition.holdDuring(changing);
       if (value === undefined) return undefined;
-      if (entry !== undefined) refuseResultOfMutation(entry, current, value);
       const item = buildPutItem(target, value, replacementOptions(entry, value, given), strings);
       try {
         return (await queuePosition.runStep(() => pipeline.write(item, credentials))) as Written;
@@ -80,14 +81,22 @@ function readAndWrite<Value>(
   });
 }
 
-/** Catches `(list) => list.push(item)`, `(user) => user.visits++` and `(user) => delete user.name`. */
-function refuseResultOfMutation(entry: Entry, argument: unknown, result: unknown): void {
-  if (typeof result !== 'number' && typeof result !== 'boolean') return;
-  if (typeof argument !== 'object' || isBytes(argument)) return;
-  if (JSON.stringify(argument) === JSON.stringify(tryParseJson(entry.text()))) return;
-  throw invalid(
-    `the function of update has changed its argument, and returned ${result}: return the new value`,
-  );
+/** Returns the new value, or undefined if the key is to stay as it is. */
+async function changedValue<Value>(entry: Entry<Value>, change: Change<Value>): Promise<unknown> {
+  const current = entry.value;
+  // JSON can be parsed again if need be, but the entry may have no other copy of its bytes.
+  const bytesBefore = isBytes(current) ? entry.bytes().slice() : undefined;
+  const result = await change(current, entry);
+  refuseMutation(current, result, () => fingerprintOf(bytesBefore ?? tryParseJson(entry.text())));
+  if (!mayBeConcatenated(entry, result)) return result;
+  const counter = asCounter(entry) as Entry<Value>;
+  try {
+    const sum = await change(counter.value, counter);
+    return typeof sum === 'number' ? sum : result;
+  } catch (thrown) {
+    if (needsString(thrown)) return result;
+    throw thrown;
+  }
 }
 
 /**
@@ -106,7 +115,9 @@ function replacementOptions(
   const encoding = options.contentEncoding ?? (isBytes(value) ? contentEncoding : undefined);
   // The content type is kept if the value is compressed, or if it would be read back unchanged with
   // that type.
-  const keepsType = Boolean(encoding) || roundTripsAs(value, contentType);
+  // Digits that replace a counter are stored as text, because `increment` refuses a JSON string.
+  const isCounterText = isIntegerText(value) && typeof entry.value === 'number';
+  const keepsType = Boolean(encoding) || (roundTripsAs(value, contentType) && !isCounterText);
   // `ttl: 'keep'` preserves a lease as well as an expiry time.
   const keepsTtl = !options.lease && Boolean(expiresAt ?? lease);
   return {

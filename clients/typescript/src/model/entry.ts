@@ -33,8 +33,9 @@ interface EntryExtras<Value> {
 export class Entry<Value = unknown> {
   readonly key: string;
   /**
-   * The stored value: parsed JSON, a text, or bytes, as the content type says. Throws a `KvError`
-   * if its JSON is invalid, or if `hasValue` is false.
+   * The stored value: parsed JSON, a text, or bytes, as the content type says. An integer that a
+   * number would round is a `bigint`. Throws a `KvError` if its JSON is invalid, or if `hasValue`
+   * is false.
    */
   declare readonly value: Value;
   readonly namespace: string;
@@ -161,7 +162,10 @@ export class Entry<Value = unknown> {
         ? decodeBytes(largeBytes, contentType)
         : decodeValue(this.#json, contentType);
     } catch (cause) {
-      const message = `the value of ${JSON.stringify(this.key)} has the type ${contentType}, but is not valid JSON: text() returns it unparsed`;
+      const fault = KvError.is(cause)
+        ? `cannot be read, because ${cause.message}`
+        : `has the type ${contentType}, but is not valid JSON: text() returns it unparsed`;
+      const message = `the value of ${JSON.stringify(this.key)} ${fault}`;
       throw new KvError('INVALID_ARGUMENT', message, { cause, problem: { key: this.key } });
     }
   }

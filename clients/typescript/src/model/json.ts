@@ -1,14 +1,18 @@
 /**
  * Converts values to and from JSON. Both built-in functions can change data silently:
- * `JSON.stringify` turns a Map into `{}`, and `JSON.parse` has a bug in some versions of Node.js.
+ * `JSON.stringify` turns a Map into `{}`, and `JSON.parse` rounds large integers and has a bug in
+ * some versions of Node.js.
+ *
+ * Invariant: an integer is written back with the digits that it was read with. One that a number
+ * would change is a `bigint`.
  */
 import { invalid, describeValue, typeOf } from './checks.ts';
 import { KvError } from './errors.ts';
 
 /**
  * Like `JSON.stringify`, but throws on data that JSON would lose, such as a Map or NaN. `toJSON`,
- * class instances and `undefined` members behave as usual. Returns undefined if the value is
- * undefined.
+ * class instances and `undefined` members behave as usual, and a `bigint` is written as a number.
+ * Returns undefined if the value is undefined.
  */
 export function toJson(value: unknown): string | undefined {
   try {
@@ -46,6 +50,7 @@ function isPlainData(value: unknown, depth: number): boolean {
  * invalid Date into null. `this[member]` is the original.
  */
 function refuseLoss(this: Record<string, unknown>, member: string, value: unknown): unknown {
+  if (typeof value === 'bigint') return rawJsonFor(value)(String(value));
   const isInvalidDate = value === null && typeOf(this[member]) === 'Date';
   if (!isInvalidDate && !isLostInJson(value, this)) return value;
   const what = isInvalidDate ? 'an invalid Date' : describeValue(value);
@@ -55,10 +60,19 @@ function refuseLoss(this: Record<string, unknown>, member: string, value: unknow
   );
 }
 
+/** Returns `JSON.rawJSON`, without which `integer` cannot be written. */
+function rawJsonFor(integer: bigint | string): (text: string) => unknown {
+  const { rawJSON } = JSON as { readonly rawJSON?: (text: string) => unknown };
+  if (rawJSON !== undefined) return rawJSON;
+  throw invalid(
+    `the integer ${describeValue(String(integer))} needs JSON.rawJSON, as in Node.js 22 or later: upgrade, or use entry.text() and patch()`,
+  );
+}
+
 /** `holder` is the object or array that contains the value. */
 function isLostInJson(value: unknown, holder: object): boolean {
   if (typeof value === 'number') return !Number.isFinite(value);
-  if (typeof value === 'bigint' || typeof value === 'symbol') return true;
+  if (typeof value === 'symbol') return true;
   // On a class instance, a function is a method and may be dropped. Anywhere else it counts as lost
   // data.
   if (typeof value === 'function') return Array.isArray(holder) || isPlainObject(holder);
@@ -86,14 +100,30 @@ function isPlainObject(value: object): boolean {
 /** Matches a member name that contains an escape. There are rare false positives. */
 const ESCAPED_NAME = /\\.[^"\\]*"\s*:/;
 
+/** 2^53 has 16 digits. Written out, the pattern lets V8 skip most characters of a text. */
+const MANY_DIGITS = new RegExp('\\d'.repeat(16));
+/** Also matches within some strings, which only makes them slower to parse. */
+const LONG_INTEGERS = /(?:^|[\s,:[])(-?\d{16,})(?![\d.eE])/g;
+
 /**
- * `JSON.parse`, with a workaround for a bug in Node.js 24 and 25: a member name that contains an
- * escape may be replaced with a name from previously parsed text (nodejs/node#63785).
+ * `JSON.parse`, with exact integers, and a workaround for a bug in Node.js 24 and 25: a member name
+ * that contains an escape may be replaced with a name from previously parsed text (nodejs/node#63785).
  */
 export function fromJson(text: string): unknown {
   // This call always runs, because it also checks the syntax for `parseManually`.
   const value: unknown = JSON.parse(text);
-  return text.includes('\\') && ESCAPED_NAME.test(text) ? parseManually(text) : value;
+  const hasEscapedName = text.includes('\\') && ESCAPED_NAME.test(text);
+  return hasEscapedName || mayHaveBigInt(text) ? parseManually(text) : value;
+}
+
+function mayHaveBigInt(text: string): boolean {
+  if (!MANY_DIGITS.test(text)) return false;
+  for (const [, digits = ''] of text.matchAll(LONG_INTEGERS)) if (isBigInt(digits)) return true;
+  return false;
+}
+
+function isBigInt(token: string): boolean {
+  return /^-?\d{16,}$/.test(token) && String(Number(token)) !== token;
 }
 
 /**
@@ -117,6 +147,10 @@ function parseManually(text: string): unknown {
       const value = token === '}' ? objectOf(items) : items;
       items = outer.pop() as unknown[];
       items.push(value);
+    } else if (isBigInt(token)) {
+      // A value that could not be written back is not handed out.
+      rawJsonFor(token);
+      items.push(BigInt(token));
     } else {
       if (token === '"') tokens.lastIndex = stringEnd(text, match.index);
       items.push(JSON.parse(text.slice(match.index, tokens.lastIndex)));

@@ -4,6 +4,7 @@
  * was given. An explicit type can change that: bytes stored as JSON are read back parsed.
  */
 import { checkText, invalid, describeValue, typeOf } from './checks.ts';
+import { KvError } from './errors.ts';
 import { fromJson, toJson } from './json.ts';
 import { isByteSource } from './parts.ts';
 
@@ -107,7 +108,9 @@ export function tryParseJson(decoded: unknown, contentType = TEXT): unknown {
   const text = typeof decoded === 'string' ? decoded : tryDecodeUtf8(decoded as Uint8Array);
   try {
     return decodeValue({ value: text ?? '' }, JSON_TYPE);
-  } catch {
+  } catch (thrown) {
+    // The text is JSON, but this platform cannot read it exactly.
+    if (KvError.is(thrown)) throw thrown;
     return undefined;
   }
 }

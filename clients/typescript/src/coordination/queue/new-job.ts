@@ -7,6 +7,7 @@ import {
   wholeSeconds,
 } from '../../model/duration.ts';
 import { KvError } from '../../model/errors.ts';
+import { toJson } from '../../model/json.ts';
 import { wallClockMs } from '../../runtime/clock.ts';
 import { randomId } from '../../runtime/random-id.ts';
 import { DURATION_DAYS_MAX, type JobRecord, type Layout } from './layout.ts';
@@ -46,7 +47,7 @@ export function newJob(layout: Layout, data: unknown, options: AddOptions, more?
   const { id = randomId(RANDOM_ID_BYTES) + GENERATED_MARK, delay = 0, remember = '24h' } = options;
   const hasOwnId = options.id !== undefined;
   if (!hasOwnId && options.remember !== undefined) throw invalid('remember needs an id');
-  const bytes = new TextEncoder().encode(JSON.stringify(data)).length;
+  const bytes = new TextEncoder().encode(toJson(data)).length;
   if (bytes > DATA_BYTES_MAX) {
     throw new KvError(
       'VALUE_TOO_LARGE',

@@ -10,6 +10,7 @@ import { Completion } from '../completion.ts';
 import { messageOf } from '../error-message.ts';
 import type { Host } from '../host.ts';
 import { JobSignal } from '../job-signal.ts';
+import { copyOfData } from './job-data.ts';
 import type { Job } from './job.ts';
 import type { Layout, Move, StoredJob } from './layout.ts';
 import { operationsOf } from './moves.ts';
@@ -117,7 +118,7 @@ export class RunningJobs {
     const job: Job = {
       id,
       // A retry gets the data as it was added, whatever the handler does to it.
-      data: JSON.parse(JSON.stringify(record.data)),
+      data: copyOfData(record.data),
       attempt: record.attempts,
       get signal() {
         return jobSignal.get();

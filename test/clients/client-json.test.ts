@@ -1,0 +1,133 @@
+/** A read-modify-write of the TypeScript client stores what the program meant: counters, and integers of any size. */
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { KvClient } from '@kvstore/client';
+import { eventually } from '@kvstore/testing';
+import { build } from 'esbuild';
+import { z } from 'zod';
+import { CLI_MAIN } from '../support/command-line.ts';
+import { NodeProcess, root } from '../support/node-process.ts';
+import { temporaryDirectory } from '../support/temporary-directory.ts';
+
+const ID = 1_234_567_890_123_456_789n;
+const DOCUMENT = `{"id":${ID},"n":1}`;
+
+const run = promisify(execFile);
+const directory = temporaryDirectory();
+let node: NodeProcess;
+let kv: KvClient;
+
+beforeAll(async () => {
+  node = await NodeProcess.start({ dataDir: join(directory.path, 'data') });
+  kv = new KvClient(node.rest);
+});
+afterAll(async () => {
+  await kv.close();
+  await node.kill();
+  directory.remove();
+});
+
+/** Typed as a number, but a program in JavaScript gets whatever is stored. */
+type Change = (value: number) => unknown;
+
+const WAYS: Readonly<Record<string, (change: Change) => Promise<unknown>>> = {
+  update: (change) => kv.update<number>('n', (value = 0) => change(value) as number),
+  collection: (change) => kv.collection('', z.any()).update('n', change),
+  transact: (change) =>
+    kv.transact(async (tx) => tx.put('n', change((await tx.get<number>('n'))?.value ?? 0))),
+};
+
+describe.each(Object.entries(WAYS))('%s of a counter', (_way, apply) => {
+  test.each<[string, Change, unknown]>([
+    ['JSON', (n) => n + 1, 6],
+    ['JSON', (n) => String(Number(n) + 1), '6'],
+    ['text', (n) => n + 1, 6],
+    ['text', (n) => 1 + n, 6],
+    ['text', (n) => `${n}1`, '51'],
+    ['text', (n) => (n as unknown as string).concat('1'), '51'],
+    ['text', (n) => String(Number(n) * 10), '50'],
+  ])('that is %s: %s stores %j', async (type, change, expected) => {
+    await kv.put('n', '5');
+    if (type === 'JSON') await kv.increment('n', 0);
+    await apply(change);
+    expect((await kv.get('n'))?.value).toBe(expected);
+    expect(await kv.increment('n')).toBe(Number(expected) + 1);
+  });
+});
+
+test.each<[string, (cart: string[]) => unknown]>([
+  ['nothing', (cart) => void cart.push('milk')],
+  ['"tea"', (cart) => cart.pop()],
+])('an update that changes its argument and returns %s is refused', async (returned, change) => {
+  await kv.put('cart', ['tea']);
+  const message = `has changed its argument, and returned ${returned}`;
+  await expect(kv.update('cart', change as never)).rejects.toThrow(message);
+  const carts = kv.collection('', z.array(z.string()));
+  await expect(carts.update('cart', change as never)).rejects.toThrow(message);
+  expect(await carts.update('cart', () => undefined)).toBeUndefined();
+  expect((await kv.get('cart'))?.value).toEqual(['tea']);
+});
+
+test('an update that changes bytes in place and returns nothing is refused', async () => {
+  await kv.put('bytes', Uint8Array.of(200));
+  const change = (bytes?: Uint8Array) => void bytes?.fill(201);
+  await expect(kv.update('bytes', change)).rejects.toThrow('has changed its argument');
+  expect(await kv.update('bytes', () => undefined)).toBeUndefined();
+});
+
+describe('an integer beyond 2^53', () => {
+  const withId = () => kv.collection('', z.object({ id: z.bigint(), n: z.number() }));
+  const withoutId = () => kv.collection('', z.object({ n: z.number() }));
+  const sorted = (text = '') => text.slice(1, -1).split(',').sort().join();
+
+  beforeEach(() => kv.put('doc', Buffer.from(DOCUMENT), { contentType: 'application/json' }));
+
+  test.each<[string, () => Promise<unknown>]>([
+    ['update', () => kv.update<object>('doc', (doc) => ({ ...doc, n: 2 }))],
+    ['patch', () => kv.patch('doc', { id: ID, n: 2 })],
+    [
+      'transact',
+      () =>
+        kv.transact(async (tx) => tx.put('doc', { ...(await tx.get<object>('doc'))?.value, n: 2 })),
+    ],
+    ['the update of a collection', () => withId().update('doc', (doc) => doc && { ...doc, n: 2 })],
+    ['the patch of a collection', () => withId().patch('doc', { n: 2 })],
+    ['a collection that strips it', () => withoutId().update('doc', () => ({ n: 2 }))],
+  ])('passes through %s', async (_, change) => {
+    await change();
+    expect(sorted((await kv.get('doc'))?.text())).toBe(`"id":${ID},"n":2`);
+  });
+
+  test('passes through a queue, its retries and the command line', async () => {
+    const queue = kv.queue('q');
+    await queue.add((await kv.get('doc'))?.value);
+    const seen: unknown[] = [];
+    const fail = ({ data }: { data: unknown }) => {
+      seen.push(data);
+      throw new Error('failed');
+    };
+    await using _ = await queue.work(fail, { attempts: 2, backoff: '1ms', onError: () => {} });
+    await eventually('the job is dead', async () => (await queue.counts()).dead === 1);
+    expect(seen.map((data) => (data as { id: unknown }).id === ID)).toEqual([true, true]);
+    const words = ['queue', 'dead', 'q', '-o', 'json', '--endpoints', node.rest];
+    const { stdout } = await run(process.execPath, [CLI_MAIN, ...words]);
+    expect(stdout).toContain(`"data":${DOCUMENT}`);
+  });
+
+  const node20 = process.env['KV_NODE_20'] ?? '';
+  (node20 === '' ? test.skip : test)('is refused on Node.js 20 (KV_NODE_20)', async () => {
+    const client = join(directory.path, 'client.mjs');
+    const stdin = { contents: `export * from '@kvstore/client'`, resolveDir: root };
+    await build({ stdin, bundle: true, format: 'esm', platform: 'node', outfile: client });
+    const program = `
+      const { KvClient } = await import(${JSON.stringify(client)});
+      const kv = new KvClient(${JSON.stringify(node.rest)});
+      const show = (error) => console.log(error.code, error.message);
+      await kv.update('doc', (doc) => doc).catch(show);
+      await kv.put('doc', { id: 1n }).catch(show);`;
+    const { stdout } = await run(node20, ['--input-type=module', '-e', program], { env: {} });
+    expect(stdout).toMatch(/^(INVALID_ARGUMENT .*Node\.js 22.*\n){2}$/);
+    expect((await kv.get('doc'))?.text()).toBe(DOCUMENT);
+  });
+});
