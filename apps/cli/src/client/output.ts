@@ -4,6 +4,7 @@
  */
 import { once } from 'node:events';
 import { UsageError } from '@kvstore/config';
+import { columnWidths, textTable } from '@kvstore/std';
 import { CommandError } from '../command-error.ts';
 import { escapeControls, escapeControlsInLines } from '../terminal.ts';
 
@@ -19,7 +20,7 @@ export class Output {
    */
   readonly #decoder = new TextDecoder('utf-8', { ignoreBOM: true });
   /** The column widths and names of the table being printed. Later rows may widen a column. */
-  #widths: number[] = [];
+  #widths: readonly number[] = [];
   #columns: readonly string[] = [];
 
   constructor(format = 'table') {
@@ -68,18 +69,10 @@ export class Output {
     if (names.join() !== this.#columns.join()) {
       this.#columns = names;
       lines.unshift(names.map((name) => name.toUpperCase()));
-      this.#widths = names.map(() => 0);
+      this.#widths = [];
     }
-    this.#widths = this.#widths.map((width, i) =>
-      Math.max(width, ...lines.map((cells) => cells[i]?.length ?? 0)),
-    );
-    const text = lines.map((cells) =>
-      cells
-        .map((cell, i) => cell.padEnd(this.#widths[i] ?? 0))
-        .join('  ')
-        .trimEnd(),
-    );
-    await this.write(`${text.join('\n')}\n`);
+    this.#widths = columnWidths(lines, this.#widths);
+    await this.write(textTable(lines, this.#widths));
   }
 
   async streamRows<Item>(items: AsyncIterable<Item>, rowOf: (item: Item) => Row): Promise<void> {

@@ -1,20 +1,11 @@
 /** The processes of a cluster as a table for a terminal. */
+import { textTable } from '@kvstore/std';
 import type { ClusterState, ProcessEntry } from '../files/cluster-file.ts';
 
 const HEADER = ['NAME', 'APP', 'NODE', 'PID', 'STATE', 'ADDRESS'];
 
 export function statusTable(state: ClusterState): string {
-  const rows = [HEADER, ...state.processes.map((each) => row(each, state))];
-  const widths = HEADER.map((_, column) =>
-    Math.max(...rows.map((cells) => cells[column]?.length ?? 0)),
-  );
-  const lines = rows.map((cells) =>
-    cells
-      .map((cell, column) => cell.padEnd(widths[column] as number))
-      .join('  ')
-      .trimEnd(),
-  );
-  return `${lines.join('\n')}\n`;
+  return textTable([HEADER, ...state.processes.map((each) => row(each, state))]);
 }
 
 function row(entry: ProcessEntry, state: ClusterState): readonly string[] {

@@ -18,6 +18,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { describeMemberFaults, type HeldBack, STORAGES_BEHIND } from '@kvstore/contract';
+import { textTable } from '@kvstore/std';
 import {
   type AdminClient,
   type Member,
@@ -183,17 +184,7 @@ export function membersTable(
       String(each.match_index),
       healthOf(each, faults[each.node] ?? []),
     ]);
-  const table = [['NODE', 'ROLE', 'LEADS', 'PRIORITY', 'LOG', 'HEALTHY'], ...rows];
-  const widths = (table[0] ?? []).map((_, column) =>
-    Math.max(...table.map((cells) => cells[column]?.length ?? 0)),
-  );
-  const lines = table.map((cells) =>
-    cells
-      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
-      .join('  ')
-      .trimEnd(),
-  );
-  return `${lines.join('\n')}\n`;
+  return textTable([['NODE', 'ROLE', 'LEADS', 'PRIORITY', 'LOG', 'HEALTHY'], ...rows]);
 }
 
 function leadsWhen({ leads_in_seconds: seconds, held_back: heldBack }: Member): string {

@@ -36,6 +36,7 @@ export { Semaphore } from './semaphore.ts';
 export { ApplyProgress } from './apply-progress.ts';
 export { SharedCount } from './shared-count.ts';
 export { sizeText } from './size-text.ts';
+export { columnWidths, textTable } from './text-table.ts';
 export {
   chain,
   isCount,
