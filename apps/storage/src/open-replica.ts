@@ -30,7 +30,10 @@ const NEWER_VERSION_REMEDY =
 
 export interface OpenedReplica {
   readonly replica: Replica;
-  readonly store: Pick<LsmStore, 'spaceNeeds' | 'setShortOfSpace' | 'statistics' | 'flush'>;
+  readonly store: Pick<
+    LsmStore,
+    'spaceNeeds' | 'setShortOfSpace' | 'statistics' | 'flush' | 'resealBytes' | 'cancelReseal'
+  >;
   /** The interface through which encryption at rest inspects and re-encrypts the stored files. */
   readonly encryptedFiles: EncryptableData;
 }

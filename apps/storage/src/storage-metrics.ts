@@ -63,7 +63,7 @@ export function observeStorage(metrics: MetricRegistry, replica: Replica, group:
     () => replica.stagedTotals.chunks,
   );
   gauge('live_bytes', 'Bytes of live keys and their values.', () => replica.status().bytes);
-  for (const feature of STORAGE_FEATURES) feature.observe(metrics, replica, labels);
+  for (const feature of STORAGE_FEATURES) feature.observe?.(metrics, replica, labels);
   gauge('segments', 'Segment files.', () => replica.status().segments);
   gauge('segment_bytes', 'Bytes of segment files.', () => replica.status().segmentBytes);
   gauge('memtable_bytes', 'Bytes in memtables.', () => replica.status().memtableBytes);

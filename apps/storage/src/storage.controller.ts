@@ -58,7 +58,8 @@ export class StorageController {
       historyBytes: space.historyBytes,
       shortDisk: space.gauge.shortDisk,
       disk: space.gauge.room,
-      work: space.reportedWork.all,
+      work: space.work,
+      lacksRoomForSnapshot: space.lacksRoomForSnapshot,
       capacity: monitor.capacity(),
     };
     for (const feature of STORAGE_FEATURES) Object.assign(status, feature.status?.(replica));

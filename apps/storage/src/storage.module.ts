@@ -70,9 +70,9 @@ export class StorageModule {
         },
         {
           provide: DataEncryption,
-          inject: [OPENED_REPLICA],
-          useFactory({ encryptedFiles }: OpenedReplica) {
-            const encryption = new DataEncryption('storage', context.keyring, encryptedFiles, log);
+          inject: [StorageSpace],
+          useFactory({ reseal }: StorageSpace) {
+            const encryption = new DataEncryption('storage', context.keyring, reseal, log);
             encryption.registerMetrics(metrics);
             return encryption;
           },

@@ -2,27 +2,42 @@
  * Watches the disk of a storage (ADR 48). It reports the level to the consensus of its member, where
  * writes are admitted. While space is short, it has the engine free what it can.
  */
-import { SpaceLevel } from '@kvstore/contract';
+import {
+  type BeaconSpace,
+  type OwnWork,
+  type Shortage,
+  shortageOf,
+  SpaceLevel,
+} from '@kvstore/contract';
+import { STORAGE_FEATURES } from '@kvstore/features/storage';
 import { type NodeContext, SpaceGauge } from '@kvstore/process';
+import type { ReplicaSpace } from '@kvstore/replica';
 import { crash } from '@kvstore/std';
 import type { OpenedReplica } from '../open-replica.ts';
 import { ReportedWork } from './reported-work.ts';
+import { SpacedReseal } from './spaced-reseal.ts';
 
 /** An unchanged shortage is repeated at this interval, because a report may get lost, or consensus restart. */
 const REPORT_MS = 200;
+/** A storage cannot crowd others on its volume while the room is this many times its size. */
+const SHARERS_MAX = 16;
+/** A snapshot asks for room before each file, and tries again every second while it has none. */
+const SNAPSHOT_LISTED_MS = 10_000;
 const FLUSH_PAUSE_MS = 1_000;
 /** While space is short, a memtable is flushed when it reaches this fraction of the disk. */
 const MEMTABLE_DISK_FRACTION = 1 / 16;
 
-export class StorageSpace {
+export class StorageSpace implements ReplicaSpace {
   readonly gauge: SpaceGauge;
   readonly reportedWork: ReportedWork;
+  readonly reseal: SpacedReseal;
   readonly #context: NodeContext;
   readonly #opened: OpenedReplica;
   #reported: { readonly level: SpaceLevel; readonly atMs: number } = {
     level: SpaceLevel.ample,
     atMs: 0,
   };
+  #snapshot: { readonly shortage: Shortage | undefined; readonly atMs: number } | undefined;
   #isFlushing = false;
   #flushed = { garbage: '', atMs: -Infinity };
 
@@ -33,7 +48,7 @@ export class StorageSpace {
     this.gauge = new SpaceGauge({
       path: context.dataPath,
       limitBytes: context.diskLimitBytes,
-      needs: () => opened.store.spaceNeeds,
+      needs: (sharedVolume) => this.#needsWithPeersOn(sharedVolume),
       isWriteFailing: () => {
         const { flushError, compactionError } = opened.store.statistics;
         return (flushError ?? compactionError) !== undefined;
@@ -44,6 +59,78 @@ export class StorageSpace {
         this.#flushIfUseful().catch(crash);
       },
     });
+    this.reseal = new SpacedReseal(opened, () => this.#measureOwnShare());
+    opened.replica.space = this;
+  }
+
+  get beacon(): BeaconSpace | undefined {
+    const { room, roomBytes, level } = this.gauge;
+    const { flushBytes, mergeBytes } = this.#opened.store.spaceNeeds;
+    const { segmentBytes } = this.#opened.store.statistics;
+    const mayMatter = roomBytes < (flushBytes + segmentBytes) * SHARERS_MAX;
+    if (room === undefined || (level === SpaceLevel.ample && !mayMatter)) return undefined;
+    return { volume: room.volume, flushBytes, mergeBytes };
+  }
+
+  /** The work without a client that takes space on this disk, or waits for some. */
+  get work(): readonly OwnWork[] {
+    const { replica } = this.#opened;
+    const { node } = this.#context;
+    const snapshot = this.#currentSnapshot && {
+      name: `the snapshot for ${node}`,
+      shortage: this.#currentSnapshot.shortage,
+      remedy: `Enlarge the disk of ${node}, or run \`kvstore member remove ${node}\`.`,
+    };
+    return [
+      ...STORAGE_FEATURES.flatMap((feature) => feature.work?.(replica) ?? []),
+      ...this.reseal.work,
+      ...(snapshot ? [snapshot] : []),
+      ...this.reportedWork.all,
+    ];
+  }
+
+  get lacksRoomForSnapshot(): boolean {
+    return this.#currentSnapshot?.shortage !== undefined;
+  }
+
+  /**
+   * On a disk of its own, a member may become as full as the one that it copies. On a shared one,
+   * it must leave the room of the writers.
+   */
+  async admitsSnapshot(bytes: number): Promise<boolean> {
+    await this.gauge.measure();
+    const { room, bytesAboveMargin } = this.gauge;
+    const isShared = room?.isLimited === false && this.#peersOn(room.volume).length > 0;
+    const shortage = shortageOf(bytes, isShared ? room.roomBytes : bytesAboveMargin);
+    this.#snapshot = { shortage, atMs: this.#context.clock.monotonicMs() };
+    return shortage === undefined;
+  }
+
+  /** The room for work that all members do at once. */
+  async #measureOwnShare(): Promise<number> {
+    await this.gauge.measure();
+    const { room } = this.gauge;
+    if (room === undefined) return Infinity;
+    return room.roomBytes / (room.isLimited ? 1 : 1 + this.#peersOn(room.volume).length);
+  }
+
+  get #currentSnapshot() {
+    const ageMs = this.#context.clock.monotonicMs() - (this.#snapshot?.atMs ?? -Infinity);
+    return ageMs < SNAPSHOT_LISTED_MS ? this.#snapshot : undefined;
+  }
+
+  /** Members hold the same data, so those on one volume flush and merge at about the same time. */
+  #needsWithPeersOn(volume: number | undefined) {
+    const needs = { ...this.#opened.store.spaceNeeds };
+    for (const peer of this.#peersOn(volume)) {
+      needs.flushBytes += peer.flushBytes;
+      needs.mergeBytes += peer.mergeBytes;
+    }
+    return needs;
+  }
+
+  #peersOn(volume: number | undefined): readonly BeaconSpace[] {
+    return this.#opened.replica.spaceOfPeers.filter((peer) => peer.volume === volume);
   }
 
   /**

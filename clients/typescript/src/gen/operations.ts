@@ -2425,7 +2425,7 @@ export interface BackupEntry {
   readonly verified_at?: string;
   /**
    * True if the last verification checked only the files, because the cluster no longer had the backup's revision to
-   * compare with.
+   * compare with, or the disk had no room for a trial restore.
    */
   readonly verified_files_only?: boolean;
   /** True if a file of the backup is missing or unreadable, or if the backup failed verification. */
@@ -2715,6 +2715,8 @@ export interface EncryptionResealRequest {
    * Requires backup:write. Default: the reseal waits for the service, and fails after two minutes.
    */
   readonly discard_unarchived?: boolean;
+  /** If true, ends a running reseal instead of beginning one. What it has encrypted stays encrypted. */
+  readonly cancel?: boolean;
 }
 
 export interface EncryptionResealResponse {

@@ -241,6 +241,10 @@ export class Sequencer {
   }
 
   /** The result of recovery, the log's size on disk, and any error that keeps it from growing. */
+  get space(): Pick<MemberSpace, 'level' | 'sizeBytes'> {
+    return this.#space;
+  }
+
   get log(): Pick<LogStore, 'recovered' | 'sizeBytes' | 'spaceError' | 'onSynced'> {
     return this.#options.log;
   }

@@ -1,10 +1,19 @@
-/** The metrics that a storage reports about indexes. */
+/** What a storage reports about indexes. */
+import type { OwnWork } from '@kvstore/contract';
 import type { Labels, MetricRegistry } from '@kvstore/metrics';
 import type { Replica } from '@kvstore/replica';
 import type { StorageFeature } from '../storage-feature.ts';
 import { type IndexSummary, IndexTable } from './apply/index-table.ts';
 
-export const indexReports: StorageFeature = { observe: observeIndexes };
+export const indexReports: StorageFeature = { observe: observeIndexes, work: builds };
+
+function builds(replica: Replica): readonly OwnWork[] {
+  const building = replica.table(IndexTable).summaries.filter(({ phase }) => phase === 'building');
+  return building.map(({ namespace, name }) => ({
+    name: `the build of the index ${name} in the namespace ${namespace}`,
+    remedy: `\`kvstore index remove ${name} -n ${namespace}\` cancels it.`,
+  }));
+}
 
 function observeIndexes(metrics: MetricRegistry, replica: Replica, labels: Labels): void {
   const observe = (

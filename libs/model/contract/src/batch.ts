@@ -13,7 +13,7 @@
  * that of a configuration entry: it ends with a Raft configuration, which storages ignore.
  */
 import { ByteReader, ByteWriter, DecodeError, logTimeMs, type LogTimeMs } from '@kvstore/std';
-import { type Batch, type Command, decodeCommand } from '@kvstore/state-machine';
+import { type Batch, type Command, decodeCommand, Pause } from '@kvstore/state-machine';
 import { Limits } from './limits.ts';
 
 const BATCH_FORMAT = 1;
@@ -94,6 +94,14 @@ function readBatchHeader(reader: ByteReader): BatchHeader {
 /** Whether a well-formed batch is outside any session. Such a batch can only register one. */
 export function isRegistrationBatch(batch: Uint8Array): boolean {
   return readBatchHeader(new ByteReader(batch)).session === 0;
+}
+
+/** The batches of an entry without commands, in which the background work of `pause` waits. */
+export function batchesOfPause(pause: Pause): readonly Uint8Array[] {
+  if (pause === Pause.none) return [];
+  const writer = new ByteWriter(BATCH_HEADER_BYTES);
+  beginBatch(writer, { session: 0, batchNo: pause, doneBelow: 0, commands: 0 });
+  return [writer.finish()];
 }
 
 /** Number of commands of an encoded batch, without decoding anything else. */

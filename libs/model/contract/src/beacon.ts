@@ -14,6 +14,7 @@
  *   u8   healthy
  *   u64  wallMs
  *   u64  needs, or 0 if unset
+ *   u32  volume, u64 flushBytes and u64 mergeBytes, only with `space`
  *   u8   1, only if the disk is full
  */
 import {
@@ -35,6 +36,8 @@ export const STORAGE_SILENT_MS = 6_500;
 
 /** Earlier versions refuse a beacon with `isDiskFull`. */
 export const FULL_DISK_BEACON_LEVEL = 27;
+
+const SPACE_BYTES = 4 + 8 + 8;
 
 export interface Beacon {
   /**
@@ -58,6 +61,15 @@ export interface Beacon {
   readonly needs?: LogIndex | undefined;
   /** Whether it has no space to flush what it applies. */
   readonly isDiskFull?: boolean | undefined;
+  /** Set only from `PAUSES_LEVEL` on, because earlier versions refuse it. */
+  readonly space?: BeaconSpace | undefined;
+}
+
+/** What a storage may need of its volume without any further write. */
+export interface BeaconSpace {
+  readonly volume: number;
+  readonly flushBytes: number;
+  readonly mergeBytes: number;
 }
 
 export function encodeBeacon(beacon: Beacon): Uint8Array {
@@ -70,6 +82,8 @@ export function encodeBeacon(beacon: Beacon): Uint8Array {
     .u8(beacon.healthy ? 1 : 0)
     .u64(beacon.wallMs)
     .u64(beacon.needs ?? 0);
+  const { space } = beacon;
+  if (space !== undefined) writer.u32(space.volume).u64(space.flushBytes).u64(space.mergeBytes);
   if (beacon.isDiskFull === true) writer.u8(1);
   return writer.finish();
 }
@@ -84,6 +98,10 @@ export function decodeBeacon(body: Uint8Array): Beacon {
   const healthy = reader.flag();
   const wallMs = reader.u64();
   const needed = reader.u64();
+  const space =
+    reader.remaining < SPACE_BYTES
+      ? undefined
+      : { volume: reader.u32(), flushBytes: reader.u64(), mergeBytes: reader.u64() };
   const isDiskFull = reader.remaining === 1 && body.at(-1) === 1;
   if (!isDiskFull) reader.end();
   const nextDue = due === 0 ? undefined : logTimeMs(due);
@@ -98,5 +116,6 @@ export function decodeBeacon(body: Uint8Array): Beacon {
     wallMs,
     needs,
     ...(isDiskFull && { isDiskFull }),
+    ...(space && { space }),
   };
 }

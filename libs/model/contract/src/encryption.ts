@@ -11,8 +11,9 @@
  *   2. `discard-unarchived` is optional, and allows the removal of log entries that no backup has.
  *      Version 0.3.0 treats it as `status`.
  *   3. `reseal` starts the work, and returns at once.
+ *   4. `cancel` ends the work of the storages. Version 0.6.0 treats it as `status`.
  */
-export type EncryptionRequest = 'status' | 'check' | 'discard-unarchived' | 'reseal';
+export type EncryptionRequest = 'status' | 'check' | 'discard-unarchived' | 'reseal' | 'cancel';
 
 /** The encryption state of a consensus or storage process. */
 export interface EncryptionState {

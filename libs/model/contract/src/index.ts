@@ -32,6 +32,7 @@ export type {
 } from './backups.ts';
 export {
   appendCommand,
+  batchesOfPause,
   beginBatch,
   countBatchesThatFit,
   decodeBatch,
@@ -44,7 +45,13 @@ export {
   isRegistrationBatch,
 } from './batch.ts';
 export type { BatchHeader, EntryBody, EntryHeader } from './batch.ts';
-export { decodeBeacon, encodeBeacon, FULL_DISK_BEACON_LEVEL, STORAGE_SILENT_MS } from './beacon.ts';
+export {
+  decodeBeacon,
+  encodeBeacon,
+  type BeaconSpace,
+  FULL_DISK_BEACON_LEVEL,
+  STORAGE_SILENT_MS,
+} from './beacon.ts';
 export type { Beacon } from './beacon.ts';
 export { BusError } from './bus.ts';
 export type {
@@ -170,7 +177,7 @@ export {
   PROPOSE_REPLY,
   RefusalReason,
 } from './propose.ts';
-export { admitsWrite, type DiskRoom, SpaceLevel, WriteClass } from './space.ts';
+export { admitsWrite, type DiskRoom, pauseAt, SpaceLevel, WriteClass } from './space.ts';
 export {
   describeShortage,
   type OwnWork,

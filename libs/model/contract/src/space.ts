@@ -1,4 +1,5 @@
 /** How short of disk space a member is, and which writes it admits then (ADR 48). */
+import { Pause } from '@kvstore/state-machine';
 
 /** A higher level includes the measures of the lower ones. */
 export const SpaceLevel = {
@@ -25,6 +26,12 @@ export type WriteClass = (typeof WriteClass)[keyof typeof WriteClass];
 export function admitsWrite(level: SpaceLevel, writeClass: WriteClass): boolean {
   if (level < SpaceLevel.low || writeClass === WriteClass.essential) return true;
   return level === SpaceLevel.low && writeClass === WriteClass.deleting;
+}
+
+/** Background work in apply is admitted like the writes of clients (ADR 53). */
+export function pauseAt(level: SpaceLevel): Pause {
+  if (!admitsWrite(level, WriteClass.deleting)) return Pause.deleting;
+  return admitsWrite(level, WriteClass.growing) ? Pause.none : Pause.growing;
 }
 
 /** A process reports this only if it accepts a `WriteClass` in proposals. */

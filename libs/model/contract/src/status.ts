@@ -229,6 +229,7 @@ export interface StorageStatus {
   readonly disk?: DiskRoom | undefined;
   /** The work without a client that this storage does, or that other processes have reported. */
   readonly work?: readonly OwnWork[];
+  readonly lacksRoomForSnapshot?: boolean;
   /** The sinks that hold the oldest history, oldest first. */
   readonly historyHolds?: readonly HistoryHold[];
   readonly workLimit?: WorkLimit | undefined;

@@ -41,6 +41,7 @@
  *   31. A restore and a mirror's full copy keep the revision in which each key was created.
  *       Commit b06a07b4.
  *   32. An `add` operation stores its sum as JSON.
+ *       A leader that is short of disk space pauses the builds of indexes.
  */
 export const FEATURE_LEVEL = 32;
 
@@ -57,7 +58,7 @@ export const LEVEL_FEATURES = {
   29: 'indexes with create_revision',
   30: 'quotas for each folder',
   31: 'restores and mirrors that keep create_revision',
-  32: 'counters that are JSON',
+  32: 'counters that are JSON, and index builds that pause on a full disk',
 } satisfies Record<number, string> & Record<typeof FEATURE_LEVEL, string>;
 
 export const NESTED_TRANSACTIONS_LEVEL = 17;

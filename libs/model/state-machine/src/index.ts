@@ -152,6 +152,7 @@ export {
 export { idempotencyLife } from './sessions/idempotency-life.ts';
 export { ID_BASE_LEVEL, idBaseAfter, TIMED_IDS_LEVEL } from './ids.ts';
 export { DEPTH_MAX, JsonScanner, numberEnd, unescaped } from './features/json-scanner.ts';
+export { Pause, PAUSES_LEVEL } from './features/pause.ts';
 export { keptPairs } from './keys/kept-pairs.ts';
 export {
   type Growth,

@@ -55,6 +55,7 @@ import { ID_BASE_LEVEL, IDS_PER_ENTRY } from './ids.ts';
 import { Keyspace, type ReadResult } from './keys/keyspace.ts';
 import { LeaseTable } from './leases/lease-table.ts';
 import { type OpenFeatures, openFeatures } from './features/open-features.ts';
+import { Pause, pauseOf } from './features/pause.ts';
 import { idempotencyTableKey } from './keys/ordered-keys.ts';
 import type { OrderedStore } from './keys/ordered-store.ts';
 import {
@@ -132,6 +133,8 @@ export class StateMachine {
   readonly #stopAtRevision: number;
   readonly #progress: ApplyProgress | undefined;
   #hasBackgroundWork = false;
+  /** That of the last entry without commands. Paused work asks the leader for no further entry. */
+  #pause: Pause = Pause.none;
   /**
    * Whether the writes of the current batch must be deferred, because an earlier batch of its
    * session ran out of work budget (invariant 7).
@@ -249,7 +252,7 @@ export class StateMachine {
    * is scheduled. Log time has to be advanced to that point for the work to run.
    */
   get nextDue(): LogTimeMs | undefined {
-    if (this.#keyspace.features.hasWork()) return this.#state.logTime;
+    if (this.#keyspace.features.hasWork(this.#pause)) return this.#state.logTime;
     const { earliestDueAt: otherDue = Infinity } = this.#expiry;
     const { earliestDueAt: leaseDue = Infinity } = this.#leaseExpiry;
     const earliest = Math.min(otherDue, leaseDue, this.#chunkRemovalDue ?? Infinity);
@@ -334,10 +337,12 @@ export class StateMachine {
     if (entry.opening) state.openedAt = state.logTime;
     const { features, work } = this.#keyspace;
     work.beginEntry(observer);
-    const hasCommands = entry.batches.length > 0;
+    const pause = pauseOf(entry.batches, state.featureLevel);
+    const hasCommands = pause === undefined;
+    this.#pause = pause ?? this.#pause;
     this.#hasBackgroundWork = this.#expirer.expireDue(hasCommands);
     this.#keyspace.retention.onTimeAdvanced(before);
-    features.beginEntry(hasCommands);
+    features.beginEntry(hasCommands, this.#pause);
     // The commands get a fresh work budget (a "step"), so that the expiries above cannot starve
     // them.
     work.beginStep();
@@ -350,7 +355,8 @@ export class StateMachine {
     features.endEntry(hasCommands);
     // Check for removable chunks only now, because this entry may have dropped the history that
     // needed them.
-    this.#hasBackgroundWork ||= this.#keyspace.uploads.releasedChunks.isDue || features.hasWork();
+    this.#hasBackgroundWork ||=
+      this.#keyspace.uploads.releasedChunks.isDue || features.hasWork(this.#pause);
     features.flush();
     this.#sessions.flush();
     state.save(this.#store);

@@ -52,6 +52,8 @@ export interface EncryptableData {
    * interrupt. Afterwards no live byte is plain text, and every data key is wrapped by that key.
    */
   reseal(): Promise<void>;
+  /** Makes a running `reseal` reject soon. Absent if that takes little time and space anyway. */
+  cancelReseal?(): void;
 }
 
 /**

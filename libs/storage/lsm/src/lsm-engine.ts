@@ -118,6 +118,7 @@ export class LsmEngine {
   /** Whether a freeze had to be postponed. It is tried again after each entry, flush and compaction. */
   #isFreezePending = false;
   #lastFrozenPosition: LogPosition | undefined;
+  #isResealCancelled = false;
   #waiters: Waiter[] = [];
   /**
    * The error with which waiting callers are rejected, once the engine is closed or discarded, or
@@ -403,17 +404,29 @@ export class LsmEngine {
     await this.#waitUntil(() => this.durable.index >= target);
   }
 
+  /** Makes a `reseal` reject, unless it has encrypted all files. Those that it has stay encrypted. */
+  cancelReseal(): void {
+    this.#isResealCancelled = true;
+    this.#settleWaiters();
+  }
+
   /**
    * Encrypts all plaintext files, and uses `rewrap` to put all data keys in the manifest under the
    * current master key. The segment store must have
    * encryption enabled. Waits like `flush`, and also until snapshots release their plaintext files.
+   * No file is rewritten while the engine is short of space.
    * Resolves to false if the owner's state does not allow encryption yet.
    */
   async reseal(rewrap: Rewrap): Promise<boolean> {
+    this.#isResealCancelled = false;
     await this.flush();
     if (!this.#liveSegments.mayEncrypt) return false;
-    this.#liveSegments.compactor.startRewritingPlaintext();
-    await this.#waitUntil(() => !this.files.some(isPlain));
+    this.#liveSegments.compactor.setRewritesPlaintext(true);
+    await this.#waitUntil(() => this.#isResealCancelled || !this.files.some(isPlain));
+    if (this.files.some(isPlain)) {
+      this.#liveSegments.compactor.setRewritesPlaintext(false);
+      throw new Error('it was cancelled');
+    }
     const rewrappedKeys = await RewrappedKeys.of(this.manifestState.segments, rewrap);
     this.#liveSegments.compactor.queueRewrappedKeys(rewrappedKeys);
     // `applyTo` changes nothing: it returns the segments whose key has yet to be replaced.

@@ -18,6 +18,7 @@
  */
 import { type ApplyProgress, assert, DiskError, type LogPosition, type Timers } from '@kvstore/std';
 import type { Rewrap } from './compaction/reseal.ts';
+import { resealBytes } from './space-needs.ts';
 import type { LsmConfig } from './lsm-config.ts';
 import type { KeyRules } from './key-rules.ts';
 import { LsmEngine } from './lsm-engine.ts';
@@ -218,6 +219,15 @@ export class LsmStore {
       if (this.#isCurrentEngine(engine)) throw error;
       await this.#replacing?.catch(() => undefined);
     }
+  }
+
+  /** The most disk space that `reseal` takes for a time. */
+  get resealBytes(): number {
+    return resealBytes(this.#engine.manifestState.segments);
+  }
+
+  cancelReseal(): void {
+    this.#engine.cancelReseal();
   }
 
   /**

@@ -1,4 +1,5 @@
 /** Estimates the disk space that the engine needs for its own work, from the metadata of its files. */
+import { isPlain } from './compaction/reseal.ts';
 import { type SegmentMetadata, VALUE_LEVEL } from './segment/segment-metadata.ts';
 
 export interface FileNeeds {
@@ -30,4 +31,18 @@ export function fileNeeds(
   // A merge copies no values, except the live ones of a worn file. Short of space, one file at a time is copied.
   const mergeBytes = Math.min(keyBytes, MERGED_SEGMENTS_MAX * segmentBytes) + valueFileBytesMax;
   return { mergeBytes, historyBytes };
+}
+
+/**
+ * A plain value file is removed only when every segment that refers to it has been rewritten, so
+ * all of them may exist twice. Segments are replaced one at a time.
+ */
+export function resealBytes(files: readonly SegmentMetadata[]): number {
+  let valueBytes = 0;
+  let segmentBytesMax = 0;
+  for (const { level, bytes } of files.filter(isPlain)) {
+    if (level === VALUE_LEVEL) valueBytes += bytes;
+    else segmentBytesMax = Math.max(segmentBytesMax, bytes);
+  }
+  return valueBytes + segmentBytesMax;
 }

@@ -18,3 +18,4 @@ export type {
   StoreSnapshot,
 } from './replica-store.ts';
 export type { EntryMonitor } from './entry-monitor.ts';
+export type { ReplicaSpace } from './replica-space.ts';

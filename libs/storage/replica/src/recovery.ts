@@ -18,7 +18,14 @@
  * If no majority of the storages agrees on the data (`NoMajorityError`), the fence is persisted,
  * but nothing is rebuilt.
  */
-import type { Beacon, Bus, FrameCodec, CommitAnnouncement, Subjects } from '@kvstore/contract';
+import type {
+  Beacon,
+  Bus,
+  FrameCodec,
+  CommitAnnouncement,
+  Subjects,
+  BeaconSpace,
+} from '@kvstore/contract';
 import { type Clock, logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
 import type { ConsensusPulls } from './consensus-pulls.ts';
 import { Fence } from './fence.ts';
@@ -36,6 +43,7 @@ export interface RecoveryOptions {
   readonly subjects: Subjects;
   readonly pulls: ConsensusPulls;
   readonly store: ReplicaStore;
+  readonly admitsSnapshot: (bytes: number) => Promise<boolean>;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly clusterTag: () => number | undefined;
@@ -142,6 +150,10 @@ export class Recovery {
   /** Other storages that have sent a beacon recently. */
   get peers(): readonly NodeId[] {
     return this.#peers.activePeers(this.#options.clock.monotonicMs());
+  }
+
+  get spaceOfPeers(): readonly BeaconSpace[] {
+    return this.#peers.spaces(this.#options.clock.monotonicMs());
   }
 
   stop(): void {

@@ -43,6 +43,7 @@ import {
   FEATURE_LEVEL,
   FrameCodec,
   FrameKind,
+  type BeaconSpace,
   FULL_DISK_BEACON_LEVEL,
   FrameRefusal,
   LIVE,
@@ -57,7 +58,7 @@ import {
   Subjects,
   type SpaceLevel,
 } from '@kvstore/contract';
-import { type StagedTotals, StateMachine } from '@kvstore/state-machine';
+import { type StagedTotals, StateMachine, PAUSES_LEVEL } from '@kvstore/state-machine';
 import { type ClassOf, DiskError, isNodeId, type LogIndex, type NodeId, term } from '@kvstore/std';
 import { Accusers } from './accusers.ts';
 import { type Applied, Applier, DivergedError } from './applier.ts';
@@ -73,6 +74,7 @@ import { PulledOutcomes } from './pulled-outcomes.ts';
 import { concernsOneRead } from './read-error.ts';
 import { ReadServer } from './read-server.ts';
 import { Readers } from './readers.ts';
+import type { ReplicaSpace } from './replica-space.ts';
 import { Recovery } from './recovery.ts';
 import type { ReplicaOptions } from './replica-options.ts';
 import type { ReplicaStoreStatistics } from './replica-store.ts';
@@ -104,6 +106,8 @@ export interface ReplicaCounters {
 }
 
 export class Replica {
+  /** Set by the owner, which measures the disk. Without it, space counts as unlimited. */
+  space: ReplicaSpace | undefined;
   readonly counters: ReplicaCounters = {
     entriesApplied: 0,
     slowEntries: 0,
@@ -238,6 +242,11 @@ export class Replica {
   /** Tells the consensus of this member how short of space the storage's disk is. */
   reportSpace(level: SpaceLevel): void {
     this.#consensusPulls.reportSpace(this.#options.node, level);
+  }
+
+  /** What the other storages may need of their volumes. */
+  get spaceOfPeers(): readonly BeaconSpace[] {
+    return this.#recovery.spaceOfPeers;
   }
 
   get storeStatistics(): ReplicaStoreStatistics {
@@ -736,6 +745,7 @@ export class Replica {
     const { node, lanes, store, clock, timers, onNotice } = this.#options;
     return new Recovery({
       node,
+      admitsSnapshot: async (bytes) => (await this.space?.admitsSnapshot(bytes)) ?? true,
       bus: lanes.data,
       frames: this.#frames,
       subjects: this.#subjects,
@@ -860,6 +870,8 @@ export class Replica {
               chain: store.applied.chain,
               healthy: this.#isAvailable,
               needs: this.#recovery.neededIndex,
+              space:
+                this.#stateMachine.featureLevel >= PAUSES_LEVEL ? this.space?.beacon : undefined,
               isDiskFull:
                 store.isDiskFull && this.#stateMachine.featureLevel >= FULL_DISK_BEACON_LEVEL,
             },

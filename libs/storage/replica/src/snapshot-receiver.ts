@@ -15,6 +15,7 @@
  *      files are fetched. Installing first would mean fetching everything again, because a transfer
  *      cannot reuse installed files. Only in round `ROUNDS_MAX` is the snapshot installed
  *      regardless.
+ *   5. A file is fetched only while the disk has room for all that is still missing.
  */
 import {
   type Bus,
@@ -85,6 +86,8 @@ export interface SnapshotReceiverOptions {
   readonly reportNeededIndex: (from: LogIndex | undefined) => void;
   /** Runs the step that replaces the store, while nothing else uses it. */
   readonly replaceStore: (step: () => Promise<void>) => Promise<void>;
+  /** Whether the disk has room for this many more bytes (invariant 5). Default: yes. */
+  readonly admitsSnapshot?: (bytes: number) => Promise<boolean>;
   /** The minimum size of a large snapshot (invariant 4). Smaller snapshots are quick to fetch again. */
   readonly largeBytes?: number;
   /** Called when an attempt ends with `no-key`. */
@@ -225,7 +228,7 @@ export class SnapshotReceiver {
     { position, transfer: transferId, manifestBytes }: Opened,
     generation: number,
   ): Promise<IncomingSnapshot> {
-    const { store, reportNeededIndex } = this.#options;
+    const { store, reportNeededIndex, admitsSnapshot } = this.#options;
     const readPiece: ReadPiece = async (fileNumber, offset, length) => {
       const piece = await this.#fetchPiece(source, transferId, fileNumber, offset, length);
       this.#abortIfObsolete(position, generation);
@@ -238,8 +241,13 @@ export class SnapshotReceiver {
     const incoming = await store.receive(await fetchManifest(manifestBytes, readPiece));
     if (!isSamePosition(incoming.position, position))
       throw new AttemptAborted(ReceiveOutcome.damaged);
-    for (const fileIndex of incoming.files.keys())
+    let missingBytes = incoming.files.reduce((sum, file) => sum + file.bytes - file.received, 0);
+    for (const [fileIndex, { bytes, received }] of incoming.files.entries()) {
+      if ((await admitsSnapshot?.(missingBytes)) === false)
+        throw new AttemptAborted(ReceiveOutcome.noSpace);
       await this.#receiveFile(incoming, fileIndex, readPiece);
+      missingBytes -= bytes - received;
+    }
     return incoming;
   }
 

@@ -2,7 +2,7 @@
  * Tracks the other storages of the group by their beacons (periodic status messages), to find those
  * that could send a snapshot.
  */
-import { type Beacon, STORAGE_SILENT_MS } from '@kvstore/contract';
+import { type Beacon, type BeaconSpace, STORAGE_SILENT_MS } from '@kvstore/contract';
 import { type LogIndex, type NodeId } from '@kvstore/std';
 
 interface LastBeacon {
@@ -26,6 +26,11 @@ export class StoragePeers {
   activePeers(nowMs: number): readonly NodeId[] {
     this.#dropSilent(nowMs);
     return [...this.#lastBeacons.keys()];
+  }
+
+  spaces(nowMs: number): readonly BeaconSpace[] {
+    this.#dropSilent(nowMs);
+    return [...this.#lastBeacons.values()].flatMap(({ beacon }) => beacon.space ?? []);
   }
 
   /** Storages that serve and have applied `minIndex`, the highest durable index first. */

@@ -18,7 +18,7 @@ const POLL_MS = 500;
 async function callEncryption(
   { kv }: Session,
   operation: 'EncryptionStatus' | 'EncryptionReseal',
-  request: { readonly discard_unarchived?: true } = {},
+  request: { readonly discard_unarchived?: true; readonly cancel?: true } = {},
 ) {
   const { encryption = {} } = await kv.call(operation, request);
   return { processes: [], warnings: [], never_encrypted: [], ...encryption };
@@ -42,19 +42,19 @@ const reseal: ClientCommand = {
     'discard-unarchived': {
       text: 'also removes old log entries that no backup service has archived',
     },
+    cancel: { text: 'ends a running reseal; what it has encrypted stays encrypted' },
   },
   async run(session, given) {
-    const discards = given.has('discard-unarchived');
-    let state = await callEncryption(
-      session,
-      'EncryptionReseal',
-      discards ? { discard_unarchived: true } : {},
-    );
+    let state = await callEncryption(session, 'EncryptionReseal', {
+      ...(given.has('discard-unarchived') && { discard_unarchived: true }),
+      ...(given.has('cancel') && { cancel: true }),
+    });
     while (state.processes.some(({ resealing }) => resealing)) {
       await sleep(POLL_MS);
       state = await callEncryption(session, 'EncryptionStatus');
     }
     await show(session, state);
+    if (given.has('cancel')) return;
     const failed = state.processes.find(({ reseal_error }) => reseal_error !== undefined);
     if (state.complete === true && failed === undefined) return;
     const cause = failed && `${failed.part} ${failed.node}: ${failed.reseal_error}`;

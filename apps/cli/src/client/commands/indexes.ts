@@ -13,6 +13,8 @@ import { DELIVERY_OPTIONS, createWatchRunner, WINDOW_OPTIONS } from './watch.ts'
 
 type Index = NonNullable<ReplyOf<'IndexGet'>['index']>;
 
+const PAUSE_POLL_MS = 5_000;
+
 const add: ClientCommand = {
   name: 'index add',
   usage: 'NAME',
@@ -177,12 +179,22 @@ async function addAndAwaitBuild(
 ): Promise<ReplyOf<'IndexGet'>> {
   // With `false`, the progress is shown only on a terminal.
   const progress = new Progress('keys indexed', /* isRequested */ false);
+  const polls = setInterval(() => void noticePause(), PAUSE_POLL_MS);
+  const noticePause = async (): Promise<void> => {
+    // A caller who may not read the status just waits.
+    const { warnings = [] } = await kv.call('Status', {}).catch(() => ({ warnings: [] }));
+    const pause = warnings.find((text) => text.includes(`the build of the index ${name} `));
+    if (pause === undefined) return;
+    clearInterval(polls);
+    notice(`warning: ${pause}`);
+  };
   try {
     await kv.addIndex(name, {
       ...settings,
       onProgress: (keys) => progress.add(keys - progress.count),
     });
   } finally {
+    clearInterval(polls);
     progress.end();
   }
   return kv.call('IndexGet', { name });

@@ -10,18 +10,22 @@
  *      entry that was promised and cannot be written.
  *   2. Every accepted batch is answered exactly once (`proposals.ts`).
  *   3. While a majority is short of disk space, a batch is admitted by the class that its gateway
- *      declares (ADR 48).
+ *      declares (ADR 48). Entries without commands then pause the background work of the refused
+ *      classes (ADR 53).
  */
 import {
   admitsWrite,
+  batchesOfPause,
   encodeEntryBody,
   type EntryHeader,
   isProposableBatch,
   isRegistrationBatch,
   type OutcomeRoute,
+  pauseAt,
   type Propose,
   type ProposeReply,
   RefusalReason,
+  SpaceLevel,
   WriteClass,
 } from '@kvstore/contract';
 import { type RaftNode, Role, type SoftState } from '@kvstore/raft';
@@ -76,6 +80,8 @@ export class Proposer {
   #queuedAtMs = 0;
   #lastClockEntryIndex: LogIndex = logIndex(0);
   #lastClockEntryAtMs = 0;
+  /** The level by which the last entry without commands has paused background work. */
+  #pausedAt: SpaceLevel = SpaceLevel.ample;
   /** Runs `tick` early when a storage's beacon shows that expirations are due. */
   readonly #clockEntryAlarm: Alarm;
   #stopped = false;
@@ -159,7 +165,9 @@ export class Proposer {
     // At most one clock entry is uncommitted at a time.
     if (commitIndex < this.#lastClockEntryIndex || commitIndex === 0) return;
     const expiry = storages.expiryStatus(clusterClock.now(), this.#lastClockEntryIndex, nowMs);
-    if (expiry === 'idle') return;
+    // Paused work asks for no entry, so it needs one to resume.
+    const mayResume = this.#sequencer.disks.admissionLevel < this.#pausedAt;
+    if (expiry === 'idle' && !mayResume) return;
     // 'unheard' means that no storage has sent a beacon recently. The next expiry is then unknown,
     // so clock entries are proposed at a fixed interval.
     if (expiry === 'unheard' && nowMs - this.#lastClockEntryAtMs < CLOCK_ENTRY_PERIOD_MS) return;
@@ -207,11 +215,17 @@ export class Proposer {
     );
   }
 
-  /** Proposes an entry without batches. Returns undefined if it was not appended. */
+  /** Proposes an entry without commands. Returns undefined if it was not appended. */
   #proposeEmpty(createHeader: () => EntryHeader): LogIndex | undefined {
     if (!this.#room.hasRoomForEmptyEntry) return undefined;
-    const proposed = this.#sequencer.raft.propose(encodeEntryBody(createHeader(), []));
-    return proposed.kind === 'appended' ? proposed.index : undefined;
+    const { raft, disks, storages } = this.#sequencer;
+    const { admissionLevel } = disks;
+    const isPaused = admissionLevel >= SpaceLevel.low && storages.obeysPauses;
+    const level = isPaused ? admissionLevel : SpaceLevel.ample;
+    const proposed = raft.propose(encodeEntryBody(createHeader(), batchesOfPause(pauseAt(level))));
+    if (proposed.kind !== 'appended') return undefined;
+    this.#pausedAt = level;
+    return proposed.index;
   }
 
   #proposeQueued(): void {

@@ -133,6 +133,11 @@ export class Storages {
     return majorityValue === undefined ? undefined : logIndex(majorityValue);
   }
 
+  /** Whether the state has reached the feature level at which an entry can pause background work. */
+  get obeysPauses(): boolean {
+    return [...this.#lastBeacons.values()].some(({ beacon }) => beacon.space !== undefined);
+  }
+
   /** Whether every majority includes a storage with a full disk, or all storages that serve have one. */
   lackDiskSpace(nowMs: number): boolean {
     const serves = (node: NodeId): boolean => this.appliedIndexOf(node, nowMs) !== undefined;

@@ -28,12 +28,12 @@ export const indexes: ApplyFeature = {
           runIndexChanges({ store, surveys: keyspace.rangeSurveys }, table, query, run),
         'index-terms': (query, run) => runIndexTerms(store, table, query, run),
       },
-      beginEntry(hasCommands) {
+      beginEntry(hasCommands, pause) {
         // Builds and drops of indexes advance by one step in each entry without commands.
-        if (!hasCommands) stepIndexes(keyspace);
+        if (!hasCommands) stepIndexes(keyspace, pause);
       },
       flush: () => table.flush(),
-      hasWork: () => table.hasWork,
+      hasWork: (pause) => table.hasWork(pause),
       // A standby may be promoted while it is still building indexes that were already ready in the
       // former primary. These builds are marked as "inherited", so that a copied key that violates
       // the index does not fail the build.

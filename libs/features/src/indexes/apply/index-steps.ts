@@ -4,7 +4,8 @@
  *
  * A step runs in a log entry without commands, and the leader adds such entries at its own pace
  * while work is left. So no process has to drive a build, and a build resumes after any crash. Only
- * a build's first step runs earlier, in the command that creates the index.
+ * a build's first step runs earlier, in the command that creates the index. A leader that is short
+ * of disk space pauses builds, and then drops (`Pause`).
  *
  * A build step reads one page of keys. A value that cannot be indexed, or a duplicate in a unique
  * index, fails the build. The exception is an index that was copied from another region, whose
@@ -23,6 +24,7 @@ import {
   type DefinitionId,
   type Keyspace,
   leasedKeyRemovalWork,
+  Pause,
   workLimitText,
   KEPT_CREATION_LEVEL,
 } from '@kvstore/state-machine';
@@ -101,11 +103,11 @@ export function rebuildCreationIndexes(keyspace: Keyspace): void {
  * Runs one step, in a log entry without commands. Builds come before drops, because users wait for
  * builds.
  */
-export function stepIndexes(keyspace: Keyspace): void {
+export function stepIndexes(keyspace: Keyspace, pause: Pause): void {
   const indexes = keyspace.featureTable(IndexTable);
-  if (!indexes.hasWork) return;
+  if (!indexes.hasWork(pause)) return;
   const { nextToBuild: index, nextToDrop: dropped } = indexes;
-  if (index !== undefined) runBuildStep(keyspace, index);
+  if (index !== undefined && pause === Pause.none) runBuildStep(keyspace, index);
   else if (dropped !== undefined) runDropStep(keyspace, ...dropped);
 }
 

@@ -28,6 +28,7 @@ import {
   type DefinitionId,
   type DefinitionTable,
   INDEX_OPTIONS_LEVEL,
+  Pause,
   readU64,
   type LoadedKey,
   type TrackedStore,
@@ -103,9 +104,10 @@ export class IndexTable {
     return this.#indexesIn(namespace).length < INDEXES_PER_NAMESPACE_MAX;
   }
 
-  /** Whether an index is being built, or rows are being removed. */
-  get hasWork(): boolean {
-    return this.#building.size + this.#dropCursors.size > 0;
+  /** Whether an index is being built, or rows are being removed, and `pause` allows that. */
+  hasWork(pause: Pause): boolean {
+    if (pause < Pause.growing && this.#building.size > 0) return true;
+    return pause < Pause.deleting && this.#dropCursors.size > 0;
   }
 
   /**

@@ -1491,6 +1491,7 @@ const EncryptionStatusResponse = message('EncryptionStatusResponse', [
 ]);
 const EncryptionResealRequest = message('EncryptionResealRequest', [
   ['discard_unarchived', 1, 'bool', 'one'],
+  ['cancel', 2, 'bool', 'one'],
 ]);
 const EncryptionResealResponse = message('EncryptionResealResponse', [
   ['encryption', 1, Encryption, 'optional'],

@@ -3,15 +3,16 @@
  * about itself. Fields that a node did not report are null.
  */
 import { holdsLevel, type KvCluster, type NodeStatus } from '@kvstore/cluster-client';
-import type {
-  DestinationTrouble,
-  ClusterStatus,
-  Failure,
-  GroupStatus,
-  MemberFault,
-  MemberStatus,
-  NatsAnswer,
-  ProcessWarning,
+import {
+  type DestinationTrouble,
+  type ClusterStatus,
+  type Failure,
+  type GroupStatus,
+  type MemberFault,
+  type MemberStatus,
+  type NatsAnswer,
+  type ProcessWarning,
+  SpaceLevel,
 } from '@kvstore/contract';
 import type { NodeId } from '@kvstore/std';
 import { capacityStatus } from './capacity-status.ts';
@@ -160,11 +161,11 @@ function memberStatus(node: NodeStatus, leaderConsensus: Consensus | undefined):
     consensus?.founding?.isNameTaken === true ? 'directory-new' : consensus?.diskFault;
   const consensusFault =
     faultOf(reportedFault, consensus?.spaceError !== undefined, progress?.isStuck) ?? slowness;
-  const storageFault = faultOf(
-    storage?.diskFault,
-    /* isLogDiskFull */ false,
-    progress?.isStorageStuck,
-  );
+  // While all are full, that is a state of the store, and no fault of one member.
+  const othersHaveRoom = leaderConsensus?.space?.admission === SpaceLevel.ample;
+  const isTooSmall =
+    storage?.lacksRoomForSnapshot === true || (othersHaveRoom && storage?.shortDisk !== undefined);
+  const storageFault = faultOf(storage?.diskFault, isTooSmall, progress?.isStorageStuck);
   return {
     node: node.node,
     role: progress === undefined || progress.votes ? 'voter' : 'learner',
@@ -198,11 +199,11 @@ function memberStatus(node: NodeStatus, leaderConsensus: Consensus | undefined):
 /** A cause that the member reports takes precedence over the symptom that the leader sees. */
 function faultOf(
   reportedFault: MemberFault | undefined,
-  isLogDiskFull: boolean,
+  isDiskFull: boolean,
   isStuck = false,
 ): MemberFault | null {
   if (reportedFault !== undefined) return reportedFault;
-  if (isLogDiskFull) return 'disk-full';
+  if (isDiskFull) return 'disk-full';
   return isStuck ? 'stuck' : null;
 }
 

@@ -11,6 +11,7 @@ import type { Keyspace } from '../keys/keyspace.ts';
 import type { Outcome, Rejected } from '../outcomes/outcome.ts';
 import type { Query, QueryRun } from '../queries/query.ts';
 import type { SystemState } from '../system-state.ts';
+import type { Pause } from './pause.ts';
 
 export interface ApplyFeature {
   readonly definitionKinds: readonly DefinitionKind[];
@@ -39,16 +40,19 @@ export interface OpenFeature extends Partial<ApplyHooks> {
  * command, the first refusal is its outcome.
  */
 export interface ApplyHooks extends KeyspaceHooks {
-  /** Runs after expiry and before the commands of an entry. It may take a bounded step of pending work. */
-  readonly beginEntry: (hasCommands: boolean) => void;
+  /**
+   * Runs after expiry and before the commands of an entry. It may take a bounded step of pending work.
+   * `pause` may decide that step only in an entry without commands.
+   */
+  readonly beginEntry: (hasCommands: boolean, pause: Pause) => void;
   readonly endEntry: (hasCommands: boolean) => void;
   /** Writes what has changed in memory to the store. */
   readonly flush: () => void;
   /**
-   * Whether the feature has pending work. While it does, the leader appends entries without
-   * commands, so that the work proceeds.
+   * Whether the feature has pending work that is not paused. While it does, the leader appends
+   * entries without commands, so that the work proceeds.
    */
-  readonly hasWork: () => boolean;
+  readonly hasWork: (pause: Pause) => boolean;
 
   /**
    * Checks a valid command before it is applied. This refusal is not stored under the command's

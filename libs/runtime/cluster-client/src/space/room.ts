@@ -25,8 +25,9 @@ export function roomForWrites({ keys, bytes }: { keys: number; bytes: number }):
 export function roomInStore(nodes: readonly NodeStatus[]): number {
   const rooms = nodes.map(({ consensus, storage }) => {
     if (storage?.disk === undefined) return Infinity;
-    const { volume, roomBytes } = storage.disk;
-    const sharers = nodes.filter((each) => each.storage?.disk?.volume === volume).length;
+    const { volume, isLimited, roomBytes } = storage.disk;
+    const onVolume = nodes.filter((each) => each.storage?.disk?.volume === volume);
+    const sharers = isLimited ? 1 : onVolume.length;
     const logReserveBytes = Math.max(0, (consensus?.logBytes ?? 0) - LOG_BYTES_MIN);
     return roomBytes / sharers + (consensus?.space?.isHeldForBackup ? 0 : logReserveBytes);
   });

@@ -43,7 +43,7 @@ function refusedAt(admission: SpaceLevel, nodes: readonly NodeStatus[]): string 
 /** Says what takes the space, and lists only the steps that can free enough of it. */
 export function wayOut(nodes: readonly NodeStatus[]): string {
   const { bytes = 0, historyBytes } = newestStorageOf(nodes) ?? {};
-  const others = nodes.flatMap((node) => otherFilesOf(node) ?? []);
+  const others = nodes.flatMap((node) => otherFilesOf(node, nodes) ?? []);
   const shown = others.toSorted((a, b) => b.bytes - a.bytes)[0];
   const isCrowdedOut = others.length > 0 && others.every(({ leavesRoom }) => !leavesRoom);
   const steps = isCrowdedOut ? [] : [...stepsInStore(nodes), ...stepsForLog(nodes)];
@@ -73,7 +73,7 @@ export function describeShortages(nodes: readonly NodeStatus[]): readonly string
 }
 
 function describeWork({ name, remedy }: OwnWork): string {
-  return `Space is also taken by ${name}, which waits while the disk is full. ${remedy}`;
+  return `Waiting for space: ${name}. ${remedy}`;
 }
 
 /** Several storages list the same work. */
@@ -90,11 +90,22 @@ interface OtherFiles {
   readonly leavesRoom: boolean;
 }
 
-/** What is on a full disk besides the member's segments and log. Undefined if the disk has room. */
-function otherFilesOf({ node, consensus, storage }: NodeStatus): OtherFiles | undefined {
+/** What is on a full disk besides the segments and logs of its members. Undefined if the disk has room. */
+function otherFilesOf(
+  { node, storage }: NodeStatus,
+  nodes: readonly NodeStatus[],
+): OtherFiles | undefined {
   if (storage?.shortDisk === undefined) return undefined;
   const { sizeBytes, usedBytes, freeBytesMin } = storage.shortDisk;
-  const bytes = Math.max(0, usedBytes - storage.segmentBytes - (consensus?.logBytes ?? 0));
+  const isOnSameDisk = ({ storage: other }: NodeStatus): boolean =>
+    storage.disk?.isLimited === false && other?.disk?.volume === storage.disk.volume;
+  const memberBytes = nodes
+    .filter((each) => each.node === node || isOnSameDisk(each))
+    .reduce(
+      (sum, each) => sum + (each.storage?.segmentBytes ?? 0) + (each.consensus?.logBytes ?? 0),
+      0,
+    );
+  const bytes = Math.max(0, usedBytes - memberBytes);
   return { node, bytes, diskBytes: sizeBytes, leavesRoom: sizeBytes - bytes >= freeBytesMin };
 }
 

@@ -41,6 +41,7 @@ export class DataEncryption {
   handleRequest(request: EncryptionRequest): EncryptionState {
     const keyring = this.#keyring;
     if (request === 'reseal' && keyring && !this.#isResealing) this.#reseal(keyring).catch(crash);
+    if (request === 'cancel' && this.#isResealing) this.#data.cancelReseal?.();
     const key = keyring?.current().wrapped;
     return {
       ...this.#data.usage(),

@@ -57,6 +57,11 @@ export class SpaceGauge {
     return this.disk?.sizeBytes ?? Infinity;
   }
 
+  /** The free space, less the fixed part of the reserve. */
+  get bytesAboveMargin(): number {
+    return this.disk === undefined ? Infinity : roomBytes(this.disk, NO_NEEDS);
+  }
+
   /** Undefined while the disk has room for more data. */
   get shortDisk(): ShortDisk | undefined {
     return this.disk && this.level >= SpaceLevel.low ? shortDiskOf(this.disk) : undefined;

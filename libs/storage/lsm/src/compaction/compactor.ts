@@ -156,9 +156,9 @@ export class Compactor {
     return sizeOf(this.#uncommittedOutputs.map(({ metadata }) => metadata));
   }
 
-  /** From now on, files in plain text are rewritten. The segment store must encrypt new ones. */
-  startRewritingPlaintext(): void {
-    this.#rewritesPlaintext = true;
+  /** Whether files in plain text are rewritten. The segment store must encrypt new ones. */
+  setRewritesPlaintext(rewrites: boolean): void {
+    this.#rewritesPlaintext = rewrites;
     this.wake();
   }
 
@@ -241,7 +241,7 @@ export class Compactor {
       watermark: watermark(),
       keys,
       cursors: this.#cursors,
-      rewritesPlain: this.#rewritesPlaintext,
+      rewritesPlain: this.#rewritesPlaintext && !this.#options.isShortOfSpace(),
       sweepsBelowId: this.#sweepsBelowId,
       isShortOfSpace: this.#options.isShortOfSpace(),
     };

@@ -113,7 +113,7 @@ export class LiveSegments {
     ];
   }
 
-  get compactor(): Pick<Compactor, 'startRewritingPlaintext' | 'queueRewrappedKeys'> {
+  get compactor(): Pick<Compactor, 'setRewritesPlaintext' | 'queueRewrappedKeys'> {
     return this.#compactor;
   }
 

@@ -2,7 +2,7 @@
  * The operations for encryption at rest. A reseal (re-encryption with the current key) continues in
  * the background, and the status shows its progress.
  */
-import { conditionFailed, isFailure } from '@kvstore/contract';
+import { conditionFailed, failure, isFailure } from '@kvstore/contract';
 import { encryptionStatus, masterKeyMismatchWarning } from '../../status/encryption-status.ts';
 import { failedAfterChange } from '../after-change.ts';
 import type { Handlers } from '../operation.ts';
@@ -15,7 +15,13 @@ export const encryptionHandlers = {
     const nodes = await client.admin.encryption('status', Math.min(timeoutMs, MEMBER_TIMEOUT_MS));
     return isFailure(nodes) ? nodes : { encryption: encryptionStatus(nodes) };
   },
-  EncryptionReseal: async ({ discard_unarchived: discards }, { client, timeoutMs }) => {
+  EncryptionReseal: async ({ discard_unarchived: discards, cancel }, { client, timeoutMs }) => {
+    if (cancel) {
+      if (discards)
+        return failure('INVALID_ARGUMENT', 'Set cancel or discard_unarchived, not both.');
+      const nodes = await client.admin.encryption('cancel', Math.min(timeoutMs, MEMBER_TIMEOUT_MS));
+      return isFailure(nodes) ? nodes : { encryption: encryptionStatus(nodes) };
+    }
     // The members are asked up to three times, so each round gets at most a third of the timeout.
     // The rounds check the members' keys, optionally allow the removal of log entries that no
     // backup has, and start the reseal.
