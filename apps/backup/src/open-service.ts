@@ -8,26 +8,20 @@ import { join } from 'node:path';
 import {
   BackupMaker,
   type BackupNotice,
-  type BackupRecord,
   BackupService,
   type BackupTarget,
-  readerAtRevision,
   clusterRegistry,
   ClusterFeed,
-  type Comparison,
-  compareWith,
   Jobs,
   MonitoredTarget,
   openTarget,
   type RegistryClient,
-  type Repository,
   RestoreService,
   type RestoreServiceOptions,
   RETENTION_CLOCK_MS,
   RetentionClock,
   type TargetSettings,
   unusableTarget,
-  withRestored,
 } from '@kvstore/backup';
 import { type ClusterClient, type GetRequest, reportWork } from '@kvstore/cluster-client';
 import { BACKUP_CLAIM_FILE } from '@kvstore/config';
@@ -45,8 +39,10 @@ import type { KvLogger } from '@kvstore/lifecycle/logs';
 import type { EntryArchive } from '@kvstore/replica';
 import { type Clock, type NodeId, type Random, roughDuration, type Timers } from '@kvstore/std';
 import type { BackupSettings } from './backup-settings.ts';
+import { backupRoom, folderRoom } from './backup-room.ts';
 import { restoreWork } from './backup-work.ts';
 import { logBackupNotice } from './backup-logging.ts';
+import { TrialRestores } from './trial-restores.ts';
 
 export interface ServiceContext {
   readonly cluster: string;
@@ -124,6 +120,8 @@ export async function openService(
   const feedOptions = { pulls, latestAnnouncement, clock: logClock, timers };
   const { sampleRate, schedule, retention } = settings;
   const jobs = new Jobs(logClock);
+  const room = backupRoom(admin, context.dataPath);
+  const trials = new TrialRestores(context, room);
   const jobOptions = {
     jobs,
     onNotice: (notice: BackupNotice) => logBackupNotice(log, notice),
@@ -161,6 +159,8 @@ export async function openService(
       },
       cluster: { id: clusterId, name: context.cluster },
       keyring: context.keyring,
+      roomBytes:
+        'folder' in settings.target ? folderRoom(admin, settings.target.folder) : undefined,
     }),
     schedule,
     retention,
@@ -171,7 +171,7 @@ export async function openService(
     verify:
       sampleRate === undefined
         ? undefined
-        : (backup, repository) => verifyBackup(repository, backup, sampleRate, context),
+        : (backup, repository) => trials.verify(backup, repository, sampleRate),
   });
   const restores = new RestoreService({
     features: APPLY_FEATURES,
@@ -191,7 +191,7 @@ export async function openService(
   await restores.load();
   const reports = reportWork(
     timers,
-    () => restoreWork(restores.state),
+    () => [...restoreWork(restores.state), ...trials.work],
     (work) => void admin.sendWorkReport({ reporter: 'backup', work }).catch(context.onFatal),
   );
   context.shutdown.add('work reports', async () => reports.cancel());
@@ -254,27 +254,4 @@ async function fetchConfirmedCommitIndex(
   );
   if (!consensusStatuses.some(({ role }) => role === 'leader')) return undefined;
   return Math.max(...consensusStatuses.map(({ commitIndex }) => commitIndex));
-}
-
-/**
- * Restores the backup into a temporary (scratch) store, and compares a sample of its keys with what
- * the cluster had at that revision.
- */
-function verifyBackup(
-  repository: Repository,
-  backup: BackupRecord,
-  rate: number,
-  { client, dataPath, clock, timers, random }: ServiceContext,
-): Promise<Comparison> {
-  const folder = join(dataPath, 'restored');
-  const options = { repository, backup, folder, features: APPLY_FEATURES, clock, timers };
-  return withRestored(options, (scratch) => {
-    const { revision } = scratch.machine;
-    return compareWith(scratch, {
-      revision,
-      rate,
-      random,
-      read: readerAtRevision(client, revision),
-    });
-  });
 }

@@ -57,3 +57,4 @@ export { clusterRegistry } from './identity/destination-registry.ts';
 export type { RegistryClient } from './identity/destination-registry.ts';
 export { MonitoredTarget } from './target/monitored-target.ts';
 export type { WorkRoom } from './work-room.ts';
+export { fileHashesOf } from './repository/backup-record.ts';

@@ -5,6 +5,7 @@
  *
  * The caller must make one backup at a time, and never while `prune` is removing old ones.
  */
+import { describeShortage, shortageOf } from '@kvstore/contract';
 import type { Keyring } from '@kvstore/encryption';
 import { type Clock, logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
 import { ReceiveOutcome, SnapshotReceiver, type StoragePeers } from '@kvstore/replica';
@@ -33,6 +34,8 @@ export interface BackupMakerOptions extends Pick<
   readonly version: string;
   /** Holds the cluster's master key. Required to back up an encrypted store. */
   readonly keyring?: Keyring | undefined;
+  /** The bytes that a backup may still write, if its destination is on the disk of a member. */
+  readonly roomBytes?: (() => Promise<number>) | undefined;
 }
 
 export interface MadeBackup {
@@ -115,6 +118,16 @@ export class BackupMaker {
     return this.#lastBackupTimeMs;
   }
 
+  async #requireRoom(bytes: number): Promise<true> {
+    const shortage = shortageOf(bytes, (await this.#options.roomBytes?.()) ?? Infinity);
+    if (shortage === undefined) return true;
+    throw new BackupError(
+      'TARGET_FULL',
+      `the destination is on the disk of the store: ${describeShortage('the backup', shortage)}`,
+      'Free up space there, keep fewer backups, or move backup_folder to another disk.',
+    );
+  }
+
   /** Returns the backup, or a string that says why this storage cannot provide a snapshot now. */
   async #makeFrom(
     source: NodeId,
@@ -126,7 +139,7 @@ export class BackupMaker {
     const timeMs = this.#nextBackupTimeMs(clock.wallMs());
     const upload = new SnapshotUpload(repository, timeMs, keyring);
     // Reuse the class that storages use to fetch snapshots. The upload plays the part of an empty
-    // store, so the outcome `installed` means that the snapshot was uploaded. The last three
+    // store, so the outcome `installed` means that the snapshot was uploaded. Three of the
     // callbacks are stubs, because no log is applied here.
     const receiver = new SnapshotReceiver({
       bus,
@@ -138,6 +151,7 @@ export class BackupMaker {
       appliedIndex: () => NOTHING_APPLIED,
       reportNeededIndex: () => undefined,
       replaceStore: (step) => step(),
+      admitsSnapshot: (bytes) => this.#requireRoom(bytes),
     });
     try {
       const outcome = await receiver.receive(source, clusterTag, minIndex);

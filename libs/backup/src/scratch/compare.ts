@@ -23,6 +23,8 @@ export interface ComparisonOptions {
    * missing. Rejects with `BackupError` OUT_OF_RANGE if the source no longer has the revision.
    */
   readonly read: (key: LiveKey) => Promise<RestorableValue | undefined>;
+  /** Ends the comparison with the signal's reason. */
+  readonly signal?: AbortSignal;
 }
 
 export interface Difference {
@@ -59,12 +61,13 @@ const RANDOM_RANGE = 2 ** 32;
 
 export async function compareWith(
   scratch: ScratchStore,
-  { revision, selection, rate, random, read }: ComparisonOptions,
+  { revision, selection, rate, random, read, signal }: ComparisonOptions,
 ): Promise<Comparison> {
   const differences: Difference[] = [];
   let [keys, compared, differing] = [0, 0, 0];
   let isFilesOnly = rate === 0;
   for await (const live of new LiveKeys(scratch, revision, selection)) {
+    signal?.throwIfAborted();
     keys += 1;
     // Always sample the first key. Otherwise a store with few keys might pass without any
     // comparison.

@@ -9,6 +9,8 @@ import type { ReadFile } from './snapshot-files.ts';
 export interface RestoredBackupOptions extends ScratchStoreOptions {
   readonly repository: Repository;
   readonly backup: Pick<BackupRecord, 'manifest'>;
+  /** Ends the download with the signal's reason. */
+  readonly signal?: AbortSignal;
 }
 
 /** Reads every file again, regardless of what an earlier call left in the folder. Throws `BackupError`. */
@@ -21,9 +23,10 @@ export async function withRestored<Result>(
   await rm(options.folder, { recursive: true, force: true }).catch(() => undefined);
   const scratch = await ScratchStore.open({ ...options, backupKeys: folder.keys });
   try {
-    await installBackup(scratch, files, options.backup, (sha256, from) =>
-      files.getSegment(sha256, from),
-    );
+    await installBackup(scratch, files, options.backup, (sha256, from) => {
+      options.signal?.throwIfAborted();
+      return files.getSegment(sha256, from);
+    });
     return await use(scratch);
   } finally {
     await scratch.close();

@@ -114,7 +114,7 @@ const verify: ClientCommand = {
     await session.output.printRows([rowOf(verified)]);
     if (verified.verified_files_only === true) {
       process.stderr.write(
-        'Only the files were verified: they are intact, and can be restored. No key was compared, because the cluster no longer keeps this revision, or the sample rate is 0.\n',
+        'Only the files were verified: they are intact. No key was compared, because the cluster no longer keeps this revision, the sample rate is 0, or `kvstore status` reports a lack of disk space.\n',
       );
     }
   },
