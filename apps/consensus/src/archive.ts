@@ -2,7 +2,7 @@
  * Runs the archiver of the committed log in this process, with a log line per event and with
  * metrics.
  */
-import type { FrameCodec, ProcessWarning } from '@kvstore/contract';
+import { type FrameCodec, type ProcessWarning, SpaceLevel } from '@kvstore/contract';
 import { ArchiveKeys, Archiver, ArchiverPhase, StreamErrorKind } from '@kvstore/event-log';
 import type { Shutdown } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
@@ -12,6 +12,7 @@ import type { Sequencer } from '@kvstore/sequencer';
 import type { LogEncryption } from './log-encryption.ts';
 import { archiveOutageText, logArchiveEvent } from './logging/archive-logging.ts';
 
+const SHORT_STREAM_DISK_FRACTION = 1 / 128;
 const KEYS_REFRESH_MS = 10_000;
 /** A shorter outage is no warning, because JetStream has one whenever a nats-server restarts. */
 const OUTAGE_WARNING_MS = 15_000;
@@ -49,6 +50,12 @@ export function startArchiver(options: ArchiveOptions): () => readonly ProcessWa
     // Each stream gets half of the size, because the archive keeps two: a full one, and the one
     // being written.
     config: { streamBytesMax: eventLogSize / 2 },
+    // The nats-servers may share the members' disk, as in Compose. So the archive gives way when
+    // the log does (ADR 53).
+    roomBytes: () => {
+      const { level, sizeBytes } = sequencer.space;
+      return level === SpaceLevel.ample ? Infinity : sizeBytes * SHORT_STREAM_DISK_FRACTION;
+    },
     onEvent: (event) => {
       logArchiveEvent(log, event);
       if (event.kind === 'available') outage = undefined;

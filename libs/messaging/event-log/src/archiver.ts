@@ -85,6 +85,8 @@ export interface ArchiverOptions {
   /** Called once per cause, not per attempt. */
   readonly onEvent?: (event: ArchiverEvent) => void;
   /** Called if the log could not be read, or an invariant is broken. */
+  /** The most that one stream may take of the disk at present. Default: no limit. */
+  readonly roomBytes?: () => number;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -129,6 +131,8 @@ export class Archiver {
    *   - `stream.next`: the first log index that the stream lacks.
    */
   #tenure: Tenure | undefined;
+  /** The configured size of a stream, or less while the disk is short of space. */
+  #streamBytesMax: number;
   #consecutiveFailures = 0;
   #loop: Promise<void> | undefined;
   #stopped = false;
@@ -137,12 +141,13 @@ export class Archiver {
   constructor(options: ArchiverOptions) {
     this.#options = options;
     this.#config = { ...defaultArchiverConfig, ...options.config };
+    this.#streamBytesMax = this.#config.streamBytesMax;
     const { connection, cluster, group } = options;
     const { callTimeoutMs, epochPauseMsMin, epochPauseMsMax } = this.#config;
     this.#streams = new LogStreams({ connection, cluster, group, callTimeoutMs });
     this.#formerStreams = new FormerStreams({
       streams: this.#streams,
-      streamBytesMax: this.#config.streamBytesMax,
+      streamBytesMax: () => this.#streamBytesMax,
       counters: this.counters,
       emit: (event) => this.#emit(event),
     });
@@ -225,6 +230,8 @@ export class Archiver {
       return this.#config.lingerMs;
     }
     if (state.epoch === 0) return this.#requestFirstEpoch(tenure);
+    this.#followRoom(tenure);
+    if (tenure.cleanedUpEpoch < state.epoch) return this.#deleteFormerStreams(tenure, state.epoch);
     const knownStream = currentStream(tenure, state);
     const isEndKnown = knownStream !== undefined && this.#nowMs() < knownStream.inspectAtMs;
     // Append only if the stream's end is known, no inspection is due, and the log still has the
@@ -232,6 +239,13 @@ export class Archiver {
     return isEndKnown && knownStream.next >= state.firstIndex
       ? this.#append(tenure, knownStream, state)
       : this.#inspectOrCreateStream(tenure, knownStream, state);
+  }
+
+  /** A lower limit makes the former stream too large, and the next append begins an epoch. */
+  #followRoom(tenure: Tenure): void {
+    const bytesMax = Math.min(this.#config.streamBytesMax, this.#options.roomBytes?.() ?? Infinity);
+    if (bytesMax < this.#streamBytesMax) tenure.cleanedUpEpoch = 0;
+    this.#streamBytesMax = bytesMax;
   }
 
   #ensureTenure(state: ArchiveState): Tenure {
@@ -261,7 +275,7 @@ export class Archiver {
    */
   #requestNextEpochFromTail(tenure: Tenure, epoch: number): Pause {
     this.#epochBudget.recordNewEpoch(this.#nowMs());
-    const startIndex = this.#options.source.startIndexOfLastBytes(this.#config.streamBytesMax);
+    const startIndex = this.#options.source.startIndexOfLastBytes(this.#streamBytesMax);
     return this.#requestNextEpochAt(tenure, epoch, startIndex);
   }
 
@@ -281,15 +295,12 @@ export class Archiver {
 
   /**
    * Finds the end of the epoch's stream. Creates the stream if this leader has requested the epoch.
-   * If former streams still have to be deleted, this step does only that, and the next step returns
-   * here.
    */
   async #inspectOrCreateStream(
     tenure: Tenure,
     knownStream: OpenStream | undefined,
     state: ArchiveState,
   ): Promise<Pause> {
-    if (tenure.cleanedUpEpoch < state.epoch) return this.#deleteFormerStreams(tenure, state.epoch);
     // The stream may be created, or created again, if this leader requested its epoch and no append
     // has been acknowledged. No reader relies on such a stream.
     const hasRequestedEpoch = tenure.requestedEpoch === state.epoch;
@@ -395,7 +406,7 @@ export class Archiver {
     if (hasMessages && stream.masterKey !== masterKey) {
       return this.#requestNextEpochAt(tenure, stream.epoch, stream.next);
     }
-    const { messageBytesMax, streamBytesMax, lingerMs } = this.#config;
+    const { messageBytesMax, lingerMs } = this.#config;
     const beganAtMs = this.#nowMs();
     const readEntries =
       stream.next > state.commitIndex ? [] : await source.read(stream.next, messageBytesMax);
@@ -408,7 +419,7 @@ export class Archiver {
       return WAIT_FOR_ENTRIES;
     }
     // The stream is full (invariant 5).
-    if (hasMessages && stream.bytes + messageBytesMax > streamBytesMax) {
+    if (hasMessages && stream.bytes + messageBytesMax > this.#streamBytesMax) {
       return this.#requestNextEpochAt(tenure, stream.epoch, stream.next);
     }
     const frame = sealMessage(frames, tenure.term, entries, dataKey);

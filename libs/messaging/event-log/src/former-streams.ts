@@ -16,7 +16,7 @@ import { StreamErrorKind } from './stream-error.ts';
 
 export interface FormerStreamsOptions {
   readonly streams: LogStreams;
-  readonly streamBytesMax: number;
+  readonly streamBytesMax: () => number;
   readonly counters: Pick<ArchiverCounters, 'deleted' | 'errors'>;
   readonly emit: (event: ArchiverEvent) => void;
 }
@@ -69,6 +69,6 @@ export class FormerStreams {
   /** Also returns true if the size cannot be read, so that the stream is kept in case of doubt. */
   async #isWithinSizeLimit(epoch: number): Promise<boolean> {
     const metadata = await this.#options.streams.readMetadata(epoch);
-    return metadata.kind !== 'stream' || metadata.bytes <= this.#options.streamBytesMax;
+    return metadata.kind !== 'stream' || metadata.bytes <= this.#options.streamBytesMax();
   }
 }

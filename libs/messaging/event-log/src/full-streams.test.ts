@@ -71,6 +71,17 @@ test('the next stream continues where a full one ends, and no more than two are 
   );
 });
 
+test('both streams give way when the disk gets short', async () => {
+  let roomBytes = Infinity;
+  const running = await harness.archive(log.elect(), { config: small, roomBytes: () => roomBytes });
+  await writeUntil(running, 2);
+  roomBytes = STREAM_BYTES / 2;
+  await writeSome(running);
+  expect(await harness.streamNames()).toEqual([harness.streamName(2)]);
+  await writeUntil(running, 3);
+  expect(await bytesOf(2)).toBeLessThan(roomBytes);
+});
+
 test('an oversized stream of an earlier leader is replaced at once, and deleted', async () => {
   const before = await archive({ messageBytesMax: MESSAGE_BYTES });
   for (let i = 0; i < 20; i++) await writeSome(before);
