@@ -1,7 +1,8 @@
 /** Which writes a cluster admits when its members are short of disk space. */
 import type { ClusterClient } from '@kvstore/cluster-client';
 import { isFailure, SpaceLevel } from '@kvstore/contract';
-import type { WriteRequest } from '@kvstore/state-machine';
+import { IndexTable } from '@kvstore/features/indexes/apply';
+import type { Operation, WriteRequest } from '@kvstore/state-machine';
 import { type NodeId, revision } from '@kvstore/std';
 import {
   eventually,
@@ -10,9 +11,11 @@ import {
   MemoryLogStore,
   MemoryReplicaStore,
 } from '@kvstore/testing';
+import { addIndex } from '../../../libs/model/state-machine/src/features/indexes.test-support.ts';
 import { del, get, put } from '../../support/requests.ts';
 
 const TIMEOUT_MS = 30_000;
+const KEYS = 60;
 const ORIGIN = { namespace: 'default', principal: 'anonymous', idempotencyKey: undefined };
 const COMPACT = { kind: 'compact', ...ORIGIN, revision: revision(1) } as const;
 
@@ -77,6 +80,46 @@ test('a full store refuses only the growing writes of a batch, and resumes by it
   expect(answers).toEqual([refused, 'admitted', refused, 'admitted']);
   await setLevel(SpaceLevel.ample);
   expect(await answerTo(put('a', 'x'))).toBe('admitted');
+});
+
+test('a full store admits a transaction that moves a key, but none that enlarges it', async () => {
+  await setLevel(SpaceLevel.low);
+  const move = (value: string): WriteRequest => ({
+    kind: 'transaction',
+    ...ORIGIN,
+    compares: [],
+    success: [del('old'), put('new', value)] as Operation[],
+    failure: [],
+  });
+  expect(await answerTo(move('xx'))).toContain('the disk is full');
+  expect(await answerTo(move('x'))).toBe('admitted');
+});
+
+test('the build of an index pauses on every replica while writes are refused', async () => {
+  const replicas = cluster.nodes.map((node) => cluster.member(node).replica);
+  const space = { volume: 1, flushBytes: 0, mergeBytes: 0 };
+  for (const replica of replicas)
+    replica.space = { beacon: space, admitsSnapshot: async () => true };
+  const tags = JSON.stringify({ tags: Array.from({ length: 256 }, (_, n) => `t${n}`) });
+  await Promise.all(Array.from({ length: KEYS }, (_, n) => answerTo(put(`doc/${n}`, tags))));
+  const rows = () => replicas.map((replica) => replica.table(IndexTable).summaries[0]?.rows);
+  await answerTo({
+    ...addIndex('tags', ['each:/tags'], { prefix: 'doc/' }),
+    ...ORIGIN,
+  } as WriteRequest);
+  await setLevel(SpaceLevel.low);
+  // Each expiry takes an entry without commands, which would be a step of the build.
+  const expireLease = async (): Promise<void> => {
+    expect(await answerTo({ kind: 'lease-grant', ...ORIGIN, ttlMs: 1_000 })).toBe('admitted');
+    await eventually('it has expired', () => replicas.every(({ leaseCount }) => leaseCount === 0));
+  };
+  await expireLease();
+  const paused = rows();
+  await expireLease();
+  expect(rows()).toEqual(paused);
+  expect(paused[0]).toBeLessThan(KEYS);
+  await setLevel(SpaceLevel.ample);
+  await eventually('the build has resumed', () => rows().every((count) => count === KEYS));
 });
 
 test('when compaction needs the rest, deletes are refused, but a new gateway can compact', async () => {

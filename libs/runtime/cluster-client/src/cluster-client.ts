@@ -30,6 +30,7 @@ import {
   type Query,
   RejectCode,
   type RetainedOutcome,
+  tagBytesOf,
   WORK_LIMIT_LEVEL,
   type WriteRequest,
 } from '@kvstore/state-machine';
@@ -40,14 +41,16 @@ import { BATCH_LIMITS, type BatchLimits } from './batch-limits.ts';
 import type { CallTracer, WriteRoute } from './call-tracer.ts';
 import { ClusterAdmin } from './cluster-admin.ts';
 import type { ClusterChoiceOptions } from './cluster-choice.ts';
-import type {
-  GetRequest,
-  GetResult,
-  KvCluster,
-  QueryAnswer,
-  QueryOptions,
-  RevisionWaits,
-  WriteResult,
+import {
+  type GetRequest,
+  type GetResult,
+  type KvCluster,
+  LINEARIZABLE,
+  type QueryAnswer,
+  type QueryOptions,
+  type RequestStep,
+  type RevisionWaits,
+  type WriteResult,
 } from './kv-cluster.ts';
 import { FeatureLevelTracker, NO_LEVEL_NEEDED } from './features.ts';
 import type { PreferredHome } from './home-choice.ts';
@@ -56,7 +59,8 @@ import { LogClock } from './log-clock.ts';
 import { Reader } from './reader.ts';
 import { Routing } from './routing.ts';
 import { SessionKeeper } from './session-keeper.ts';
-import { FullStore } from './space/full-store.ts';
+import { FullStore, isStoreFull } from './space/full-store.ts';
+import { freesWhatItStores } from './space/net-growth.ts';
 import { StatusRequests } from './status-requests.ts';
 import { ChangeRequests } from './change-requests.ts';
 import type { FeedSource, NextChanges } from './watch/change-source.ts';
@@ -452,7 +456,7 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
    * sent.
    */
   async #write(
-    originalRequest: WriteRequest,
+    originalRequest: WriteRequest & RequestStep,
     timeoutMs: number,
     allowedBy?: number,
     route?: WriteRoute,
@@ -471,7 +475,13 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
         leftMs,
         (ms) => this.#writer.write(request, ms, accessRevision, route),
       );
-      if (isFailure(result)) return result;
+      if (isFailure(result)) {
+        const mayPass = isStoreFull(result) && request.freesWhatItStores !== true;
+        if (!mayPass || !(await this.#freesWhatItStores(request, deadlineMs))) return result;
+        leftMs = deadlineMs - clock.monotonicMs();
+        if (leftMs <= 0) return result;
+        return this.#write({ ...request, freesWhatItStores: true }, leftMs, allowedBy, route);
+      }
       if (result.kind === 'rejected' && result.code === RejectCode.schemasChanged) {
         if (isUserWrite) return { kind: 'decided', outcome: result };
         // The namespace turns out to have schemas. Remember that and start over, which marks the
@@ -495,6 +505,18 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
       leftMs = deadlineMs - clock.monotonicMs();
       if (isUserWrite || leftMs <= 0) return { kind: 'decided', outcome: result };
     }
+  }
+
+  #freesWhatItStores(request: WriteRequest, deadlineMs: number): Promise<boolean> {
+    const { namespace } = request;
+    return freesWhatItStores(request, async (key) => {
+      const leftMs = Math.max(deadlineMs - this.#options.clock.monotonicMs(), 1);
+      const read = { ...LINEARIZABLE, namespace, key, atRevision: undefined };
+      const found = await this.#reader.get(read, leftMs);
+      if (isFailure(found) || found.kind !== 'found') return 0;
+      const { value, chunks, tags } = found.entry;
+      return key.length + (chunks?.bytes ?? value.length) + tagBytesOf(tags);
+    });
   }
 
   /**

@@ -48,6 +48,7 @@ export type {
 export { type WorkLimitView, workLimitView } from './work-limit.ts';
 export type { LogClock } from './log-clock.ts';
 export { roomBesideStore, roomForWrites, roomInStore } from './space/room.ts';
+export { isStoreFull } from './space/full-store.ts';
 export { reportWork } from './space/work-reporter.ts';
 export {
   describeHold,

@@ -54,6 +54,8 @@ export interface RequestStep {
   readonly partOf?: object | undefined;
   /** Counts the request apart from the other requests of its namespace. */
   readonly allowance?: 'lease renewals' | 'releases' | 'lock checks' | undefined;
+  /** True for a transaction that a full store has found to remove as much as it stores. */
+  readonly freesWhatItStores?: boolean | undefined;
   /** True for an append that only adds samples to a series, which `kvstore:create` allows. */
   readonly onlyAddsSamples?: boolean | undefined;
   /** True if an open watch reads a revision that it has reached, which its caller may see at any age. */

@@ -37,7 +37,13 @@ const RETRY_AFTER_MS = 1_000;
 /** For a disk that has no room even for essential writes, and for a leader of an earlier release. */
 const NO_SPACE_LEFT = 'the disk of the leader is full: nothing was written.';
 const FREE_SPACE = 'Free space on the disk, or enlarge it';
+const STORE_FULL = 'store-full';
 const ASK_OPERATOR = 'Ask an operator to run `kvstore status`.';
+
+/** Whether a majority lacks the disk space for the write, so that nothing was written. */
+export function isStoreFull({ extra }: Failure): boolean {
+  return extra?.['reason'] === STORE_FULL;
+}
 
 export class FullStore {
   readonly #options: FullStoreOptions;
@@ -69,7 +75,7 @@ export class FullStore {
       return { ...refusal, operatorDetail: `${NO_SPACE_LEFT} ${FREE_SPACE}` };
     }
     const cause = `nothing was written: ${message.cause}`;
-    const extra = { reason: 'store-full' };
+    const extra = { reason: STORE_FULL };
     const refusal = failure('UNAVAILABLE', `${cause} ${ASK_OPERATOR}`, { ...retry, extra });
     return { ...refusal, operatorDetail: `${cause} ${message.remedy}` };
   }

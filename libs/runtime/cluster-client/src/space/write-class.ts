@@ -1,8 +1,15 @@
 /** Says what each command does to the disk, which decides whether a full store admits it (ADR 48). */
 import { WriteClass } from '@kvstore/contract';
-import type { DefinitionKinds, EncodableCommand } from '@kvstore/state-machine';
-import { assertNever } from '@kvstore/std';
+import {
+  decodeMirrorItems,
+  type DefinitionKinds,
+  type EncodableCommand,
+  type TransactionCommand,
+} from '@kvstore/state-machine';
+import { assertNever, DecodeError } from '@kvstore/std';
 import type { RequestStep } from '../kv-cluster.ts';
+
+const LOCK_VALUE_BYTES_MAX = 256;
 
 interface Branch {
   readonly success: readonly Step[];
@@ -20,9 +27,16 @@ export function writeClassOf(
     case 'delete':
     case 'delete-range':
       return WriteClass.deleting;
+    // A worker needs a lease and a lock before it can drain its queue.
+    case 'lease-grant':
+      return WriteClass.deleting;
+    case 'mirror-apply':
+      return copiesData(command.items) ? WriteClass.growing : WriteClass.deleting;
     case 'transaction':
     case 'nested-transaction':
       if (command.allowance === 'releases') return WriteClass.essential;
+      if (command.freesWhatItStores === true) return WriteClass.deleting;
+      if (command.kind === 'transaction' && takesLock(command)) return WriteClass.deleting;
       return storesValues(command) ? WriteClass.growing : WriteClass.deleting;
     case 'change-definition':
       return command.change.kind === 'set' && kinds.byName(command.id.kind).addsData === true
@@ -45,18 +59,39 @@ export function writeClassOf(
     case 'set-ttl':
     case 'put':
     case 'patch':
-    case 'lease-grant':
     case 'lease-import':
     case 'upload-begin':
     case 'upload-chunk':
     case 'put-upload':
     case 'advance-revision':
     case 'skip-ahead':
-    case 'mirror-apply':
     case 'active-active':
       return WriteClass.growing;
     default:
       return assertNever(command);
+  }
+}
+
+/** Whether it only creates one small key, which ends with a lease. */
+function takesLock({ compares, success, failure }: Omit<TransactionCommand, 'digest'>): boolean {
+  const [put] = success;
+  if (success.length !== 1 || put?.kind !== 'put' || put.lease === undefined) return false;
+  const isSmall = put.value.length <= LOCK_VALUE_BYTES_MAX && put.uploaded === undefined;
+  const isCreation = compares.some(({ target, operand }) => target === 'exists' && operand === 0);
+  return isSmall && isCreation && !storesValues({ success: [], failure });
+}
+
+/** The items come from another store. Apply refuses those that cannot be decoded. */
+function copiesData(items: Uint8Array): boolean {
+  try {
+    return decodeMirrorItems(items).some((item) =>
+      item.kind === 'definition'
+        ? item.body !== undefined
+        : ['put', 'put-chunks', 'chunk'].includes(item.kind),
+    );
+  } catch (error) {
+    if (error instanceof DecodeError) return true;
+    throw error;
   }
 }
 

@@ -19,7 +19,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Draft, Mirror, ReplyOf } from '@kvstore/api';
-import type { QueryOptions } from '@kvstore/cluster-client';
+import { isStoreFull, type QueryOptions } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
 import { type GatewayThread, StartError, type ThreadChannel } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
@@ -59,6 +59,7 @@ interface CopyReport {
 
 const MAIN_THREAD = 0;
 const NO_PROBLEM = '';
+const DISK_FULL = 'The disk of this store is full. `kvstore status` says how to make room.';
 const POLL_MS = 500;
 /**
  * The claim's holder writes every two seconds. Another gateway tries to take over an unexpired
@@ -451,6 +452,7 @@ export class Follower {
       state,
     );
     const turnFailure = await this.#copyTurn.run();
+    if (turnFailure !== undefined && isStoreFull(turnFailure)) this.#setLocalProblem(DISK_FULL);
     if (turnFailure?.code === 'INVALID_ARGUMENT')
       this.#setLocalProblem(`This store refuses what its source sends: ${turnFailure.detail}.`);
   }
