@@ -48,7 +48,10 @@ export interface ConnectionOptions {
   readonly unknownOutcomeTimeout?: Duration;
   /** If false, calls are not retried. */
   readonly retry?: boolean;
-  /** If false, a write that a full store refuses fails at once, instead of waiting for space. */
+  /**
+   * If true, a write that a full store refuses waits for space until its timeout, and later calls on
+   * its key wait with it. Default: it fails at once.
+   */
   readonly retryWhenFull?: boolean;
   /**
    * The access token for requests and watches, if the store requires one. If this is a function, it
@@ -126,7 +129,7 @@ export class Connection {
       timeoutMs: millisecondsOf(timeout),
       unknownOutcomeMs: millisecondsOf(options.unknownOutcomeTimeout ?? 0),
       retry,
-      retryWhenFull: options.retryWhenFull ?? true,
+      retryWhenFull: options.retryWhenFull,
       headers,
       wire: options.fetch ? byFetch : preferSockets(byFetch, tracing),
       tracing,

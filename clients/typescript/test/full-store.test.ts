@@ -55,7 +55,7 @@ beforeEach(() => {
 });
 
 test('deletes pass while the puts of their batch wait for space', async () => {
-  const kv = store.client();
+  const kv = store.client({ retryWhenFull: true });
   const puts = Promise.all([kv.put('a', 1), kv.put('b', 1)]);
   expect(await Promise.all([kv.delete('c'), kv.delete('d')])).toEqual([true, true]);
   store.refusalsLeft = 0;
@@ -63,9 +63,13 @@ test('deletes pass while the puts of their batch wait for space', async () => {
   expect(store.requests.slice(0, 3)).toEqual(['put put delete delete', 'put put', 'delete delete']);
 });
 
-test('with retryWhenFull: false, a put fails at its first refusal', async () => {
-  await expect(store.client({ retryWhenFull: false }).put('a', 1)).rejects.toMatchObject(FULL);
-  expect(store.requests).toEqual(['put']);
+test('a put fails at its first refusal, so a read behind it does not wait', async () => {
+  const kv = store.client();
+  const puts = Promise.allSettled([kv.put('a', 1), kv.put('a', 2)]);
+  await kv.get('a');
+  const reason = { ...FULL, message: expect.stringContaining('retryWhenFull: true') };
+  expect(await puts).toMatchObject([{ reason }, { reason }]);
+  expect(store.requests).toEqual(['put', 'put', 'get']);
 });
 
 test('a batch that may have been applied is repeated unchanged', async () => {

@@ -23,6 +23,7 @@ import {
 import { ConflictBackoff, isLostRace } from '../model/conflicts.ts';
 import { checkDuration, type Duration, millisecondsOf } from '../model/duration.ts';
 import type { Entry } from '../model/entry.ts';
+import { isStoreFull } from '../model/errors.ts';
 import { toJson } from '../model/json.ts';
 import { callOptionsOf } from '../model/options.ts';
 import { partlyDoneError } from '../model/partial-writes.ts';
@@ -174,11 +175,17 @@ export function sessionStore<Store = object>(
       }
     }
   };
-  const destroy = (...ids: readonly string[]) => {
+  const destroy = async (...ids: readonly string[]): Promise<unknown> => {
     const change = kv.atomic();
     for (const id of ids)
       change.delete(sessionKeyOf(id)).set(tombstoneKeyOf(id), '', { ttl: TOMBSTONE_TTL });
-    return change.commit(call);
+    try {
+      return await change.commit(call);
+    } catch (thrown) {
+      if (!isStoreFull(thrown)) throw thrown;
+      // A full store has room for a tombstone only in place of a session, so one may not exist.
+      return Promise.all(ids.map((id) => kv.delete(sessionKeyOf(id), call)));
+    }
   };
   const destroyAll = async (): Promise<void> => {
     const ids: string[] = [];
@@ -270,7 +277,7 @@ export function sessionStore<Store = object>(
     }
 
     touch(id: string, session: Session, done?: (error?: unknown) => void): void {
-      runWithCallback(() => extend(id, session), done);
+      runWithCallback(() => extend(id, session).catch(ignoreFullStore), done);
     }
 
     destroy(id: string, done?: (error?: unknown) => void): void {
@@ -309,6 +316,11 @@ function cookieSettingsOf({ cookie }: Session): CookieSettings {
 
 function areDifferent(a: CookieSettings, b: CookieSettings): boolean {
   return a.attributes !== b.attributes || Math.abs(a.maxAgeMs - b.maxAgeMs) >= MAX_AGE_DRIFT_MS;
+}
+
+/** A page that changes no session must not fail because the session cannot be extended. */
+function ignoreFullStore(thrown: unknown): void {
+  if (!isStoreFull(thrown)) throw thrown;
 }
 
 function runWithCallback<Result>(

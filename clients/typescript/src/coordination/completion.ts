@@ -1,6 +1,8 @@
 /** The transaction that marks a job as done, together with the writes of its function. */
 import { checkFunction, invalid } from '../model/checks.ts';
+import { isStoreFull } from '../model/errors.ts';
 import type { CallOptions } from '../model/options.ts';
+import { sleep } from '../runtime/timer.ts';
 import type { Host } from './host.ts';
 import type { JobSignal } from './job-signal.ts';
 import { transact } from './transact.ts';
@@ -16,7 +18,12 @@ export type Complete = <Result>(
   options?: CallOptions,
 ) => Promise<Result>;
 
+const SPACE_POLL_MS = 1_000;
+
 export class Completion {
+  /** Whether the last commit of `complete` was refused by a full store. */
+  isWaitingForSpace = false;
+  readonly #mayWaitForSpace: () => boolean;
   readonly #host: Host;
   readonly #held: AbortSignal;
   readonly #markDone: (tx: BufferedTransaction) => void;
@@ -24,8 +31,14 @@ export class Completion {
   #hasReturned = false;
   #storeError: unknown;
 
-  /** `held` aborts when the job is lost. */
-  constructor(host: Host, held: AbortSignal, markDone: (tx: BufferedTransaction) => void) {
+  /** `held` aborts when the job is lost. On a full store, `complete` waits while `mayWaitForSpace`. */
+  constructor(
+    host: Host,
+    held: AbortSignal,
+    markDone: (tx: BufferedTransaction) => void,
+    mayWaitForSpace = (): boolean => false,
+  ) {
+    this.#mayWaitForSpace = mayWaitForSpace;
     this.#host = host;
     this.#held = held;
     this.#markDone = markDone;
@@ -63,7 +76,8 @@ export class Completion {
     };
     let hasWorkFailed = false;
     const job = { held: this.#held, onWorkFailed: () => (hasWorkFailed = true) };
-    const commit = transact(this.#host, workAndMarkDone, options, job);
+    const run = () => transact(this.#host, workAndMarkDone, options, job);
+    const commit = options?.timeout === undefined ? this.#untilThereIsSpace(run) : run();
     this.#commit = commit;
     // `run` reports the error.
     commit.catch((error: unknown) => {
@@ -71,4 +85,20 @@ export class Completion {
     });
     return commit;
   };
+
+  /** Giving up would repeat the whole job, with its effects outside the store. */
+  async #untilThereIsSpace<Result>(run: () => Promise<Result>): Promise<Result> {
+    for (;;) {
+      try {
+        const result = await run();
+        this.isWaitingForSpace = false;
+        return result;
+      } catch (error) {
+        this.isWaitingForSpace = isStoreFull(error);
+        if (!this.isWaitingForSpace || !this.#mayWaitForSpace()) throw error;
+        await sleep(SPACE_POLL_MS);
+        if (this.#held.aborted || !this.#mayWaitForSpace()) throw error;
+      }
+    }
+  }
 }

@@ -29,7 +29,7 @@ export interface RetrySettings {
   /** Added to the timeout of a write that may have been applied. */
   readonly unknownOutcomeMs: number;
   readonly retry: boolean;
-  readonly retryWhenFull: boolean;
+  readonly retryWhenFull: boolean | undefined;
   readonly headers: Readonly<Record<string, string>>;
 }
 
@@ -42,6 +42,7 @@ interface Sender extends Progress {
   recordProgress(aheadMs?: number): void;
 }
 
+const RETRY_HINT = ' A client with `retryWhenFull: true` waits for space until its timeout.';
 const RETRY = { pauseMsMin: 10, pauseMsMax: 500 };
 /**
  * With several gateways, one attempt gets a third of the remaining time, so that a gateway that
@@ -184,6 +185,8 @@ export class RetryingCall {
     const pauseMs = Math.max(ownPauseMs, requestedDelayMs(error, this.#hasOtherEndpoints));
     const isOutOfTime = nowMs() + pauseMs >= this.#endsAt;
     const isFinal = isPermanent || isRefusedAfterFailover(error) || this.#endsAtFullStore(error);
+    if (isStoreFull(error) && this.#sender.settings.retryWhenFull === undefined)
+      error.message += RETRY_HINT;
     if (!this.#retries || isOutOfTime || isFinal) throw failed.errorOfCall(error);
     return pauseMs;
   }
@@ -191,7 +194,7 @@ export class RetryingCall {
   /** A write that may have been applied is retried in any case, to learn its outcome. */
   #endsAtFullStore(error: KvError): boolean {
     const retryWhenFull = this.#call.retryWhenFull ?? this.#sender.settings.retryWhenFull;
-    return !retryWhenFull && isStoreFull(error) && this.#failed?.unknownSince === undefined;
+    return retryWhenFull !== true && isStoreFull(error) && this.#failed?.unknownSince === undefined;
   }
 
   /** Reads the token again, and leaves time to retry with the former one if that fails. */

@@ -272,7 +272,7 @@ class LockWaiter {
         if (thrown.reason === 'lock-held' || thrown.reason === 'not-a-lock') continue;
         const mayRetry = thrown.retryable || thrown.code === 'COMMIT_UNKNOWN';
         if (!mayRetry || options.retry === false) throw thrown;
-        // With `retryWhenFull: false`, the request has not paused.
+        // Without `retryWhenFull`, the request has not paused.
         if (isStoreFull(thrown))
           await sleep(Math.min(FULL_STORE_PAUSE_MS, msUntil(deadline)), signal);
       }

@@ -62,7 +62,7 @@ export interface WaitingJob {
 export interface Move {
   readonly job: StoredJob;
   readonly writes: readonly TransactionOperation[];
-  /** Replaces `writes` under a full quota. It takes no more room than the job has in `running/`. */
+  /** Replaces `writes` under a full quota, or on a full store. It takes no more room than the job has in `running/`. */
   readonly compactWrites?: readonly TransactionOperation[];
 }
 
@@ -202,11 +202,11 @@ export class Layout {
     return { job, writes: [ttl > 0 ? putOperation(key, '', { ttl }) : { type: 'delete', key }] };
   }
 
-  /** Returns a job that no handler has seen, with its attempt. */
-  unclaim(job: StoredJob): Move {
+  /** Returns a job with its attempt: no handler has seen it, or the store had no room for its writes. */
+  unclaim(job: StoredJob, dueMs = FRONT_MS): Move {
     const record = { ...job.record, attempts: Math.max(job.record.attempts - 1, 0) };
-    const writes = this.requeue(job.id, record, FRONT_MS);
-    return { job, writes, compactWrites: [this.#compactReturn(job.id, record, FRONT_MS)] };
+    const writes = this.requeue(job.id, record, dueMs);
+    return { job, writes, compactWrites: [this.#compactReturn(job.id, record, dueMs)] };
   }
 
   /** Without `dueMs`, the job is dead. */

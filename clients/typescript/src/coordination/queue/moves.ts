@@ -1,7 +1,7 @@
 /** Moves several jobs in one transaction. */
 import type { Compare, TransactionOperation } from '../../gen/operations.ts';
 import { holdingComparison } from '../../keys/atomic.ts';
-import { KvError } from '../../model/errors.ts';
+import { isStoreFull, KvError } from '../../model/errors.ts';
 import type { HostClient } from '../host.ts';
 import type { Lock } from '../locks/lock.ts';
 import type { Move, StoredJob } from './layout.ts';
@@ -34,7 +34,7 @@ export async function commitMoves(
   try {
     return await commitAsGiven(kv, lock, moves);
   } catch (error) {
-    if (!KvError.is(error, 'QUOTA_EXCEEDED')) throw error;
+    if (!KvError.is(error, 'QUOTA_EXCEEDED') && !isStoreFull(error)) throw error;
     const compact = moves.map(({ job, writes, compactWrites = writes }) => ({
       job,
       writes: compactWrites,

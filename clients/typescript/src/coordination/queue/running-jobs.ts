@@ -3,9 +3,10 @@
  * a handler that is still running counts for the concurrency.
  */
 import { millisecondsOf } from '../../model/duration.ts';
-import { KvError } from '../../model/errors.ts';
+import { isStoreFull, KvError } from '../../model/errors.ts';
 import { backoffMs } from '../../runtime/backoff.ts';
 import { clearTimeout, nowMs, setTimeout, wallClockMs } from '../../runtime/clock.ts';
+import { sleep } from '../../runtime/timer.ts';
 import { Completion } from '../completion.ts';
 import { messageOf } from '../error-message.ts';
 import type { Host } from '../host.ts';
@@ -35,6 +36,7 @@ const RESERVE_MS_MAX = 100;
 const NEWEST_JOB_WEIGHT = 0.5;
 const BACKOFF_MS_MAX = 3_600_000;
 const ERROR_LENGTH_MAX = 500;
+const FULL_STORE_PAUSE_MS = 5_000;
 
 export class RunningJobs {
   /** The handlers in progress, by the keys of their jobs. */
@@ -106,15 +108,22 @@ export class RunningJobs {
 
   /** Returns undefined if the handler has completed the job in a transaction. */
   async #run(stored: StoredJob, lockSignal: AbortSignal): Promise<Move | undefined> {
-    const { host, layout, settings } = this.#context;
+    const { host, layout, settings, stopping } = this.#context;
     const { id, key, revision, record, cause } = stored;
     if (cause === 'not-a-job') return layout.failure(stored, { cause }, undefined);
     const done = layout.completion(stored);
-    const completion = new Completion(host, lockSignal, (tx) => {
-      tx.fence({ key, target: 'create_revision', number: revision });
-      for (const operation of operationsOf(done)) tx.write(operation);
-    });
     const jobSignal = new JobSignal(lockSignal);
+    let hasEnded = false;
+    const mayWaitForSpace = (): boolean => !stopping.aborted && !hasEnded;
+    const completion = new Completion(
+      host,
+      lockSignal,
+      (tx) => {
+        tx.fence({ key, target: 'create_revision', number: revision });
+        for (const operation of operationsOf(done)) tx.write(operation);
+      },
+      mayWaitForSpace,
+    );
     const job: Job = {
       id,
       // A retry gets the data as it was added, whatever the handler does to it.
@@ -130,7 +139,13 @@ export class RunningJobs {
       const hasCompleted = await this.#withTimeLimit(completion.run(handle, jobSignal), jobSignal);
       return hasCompleted ? undefined : done;
     } catch (error) {
+      hasEnded = true;
       settings.onError(error, job);
+      if (isStoreFull(error) || completion.isWaitingForSpace) {
+        // The pause keeps the job's place taken. Each move adds history to the full disk.
+        await sleep(FULL_STORE_PAUSE_MS, stopping).catch(() => undefined);
+        return layout.unclaim(stored, wallClockMs());
+      }
       const message = messageOf(error).slice(0, ERROR_LENGTH_MAX);
       const why = { cause: 'handler-failed', message } as const;
       return layout.failure(stored, why, this.#nextAttemptAtMs(record.attempts));
