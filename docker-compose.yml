@@ -79,7 +79,7 @@ x-consensus: &consensus
     test: ['CMD', 'bash', '-c', *probe, '/metrics', '^kvstore_raft_members']
 
 x-nats: &nats
-  image: nats:2.12-alpine
+  image: nats:2.15-alpine
   logging: *logging
   # A new name restarts them, because one that began with an earlier nats.conf lacks its users.
   labels: { kvstore.nodes: *nodes }
