@@ -22,7 +22,8 @@ jobs:
     container:
       image: node:24-bookworm
       # Tests mount small file systems and create network namespaces. The init process reaps what they kill.
-      options: --privileged --init
+      # Under cgroup v2, only a cgroup beside the container's own can have a memory limit.
+      options: --privileged --init --cgroupns=host
       # The private Docker engine keeps its layers here, and cannot stack them on the container's own overlay.
       volumes: [/var/tmp]
     steps:

@@ -5,8 +5,8 @@
  */
 import { relative } from 'node:path';
 
-/** What the kernel of a CI machine may lack, and no script can install. */
-const OF_THE_KERNEL = /\b(cgroup|IPv6)\b/;
+/** What the kernel of a CI machine may lack, and no script can install. GitHub's runners have cgroups. */
+const OF_THE_KERNEL = process.env['GITHUB_ACTIONS'] ? /\bIPv6\b/ : /\b(cgroup|IPv6)\b/;
 
 export default class Summary {
   #isFiltered;
