@@ -94,7 +94,7 @@ export const bundleOptions = (root) => [
 ];
 
 /**
- * The console uses no views or collections, but a bundler cannot drop the unused method of a class.
+ * The console uses no views, collections or updates, but a bundler cannot drop the unused method of a class.
  * @type {import('esbuild').Plugin}
  */
 const WITHOUT_UNUSED_CALLS = {
@@ -105,6 +105,9 @@ const WITHOUT_UNUSED_CALLS = {
     }));
     build.onLoad({ filter: /[\\/]collections[\\/]collection\.ts$/ }, () => ({
       contents: `export class Collection { constructor() { throw new Error('the console has no collections'); } }`,
+    }));
+    build.onLoad({ filter: /[\\/]typescript[\\/]src[\\/]keys[\\/]update\.ts$/ }, () => ({
+      contents: `export function update() { throw new Error('the console has no updates'); }`,
     }));
   },
 };
