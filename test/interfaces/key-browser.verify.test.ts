@@ -277,7 +277,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
   test('an integer beyond 2^53 keeps its digits when JSON is formatted and saved', async () => {
     await kv.put('new/id', { id: 1_234_567_890_123_456_789n, n: 1 });
     await page.open(gateway, '#keys?key=new/id');
-    await holds(`document.querySelector('textarea')?.value.includes('1234567890123456789')`);
+    expect(await page.valueOf('Value')).toContain('1234567890123456789');
     await page.fill('Value', '{"id":1234567890123456789,"n":2}');
     await page.click('Format');
     await page.click('Save');
