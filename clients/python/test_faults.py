@@ -204,6 +204,7 @@ class Locks(BehindProxy):
         with self.kv.lock('a', ttl=600):
             self.assertRaisesRegex(KvError, 'is a lock', self.kv.namespace(self.namespace).update, 'a', lambda _: 1)
             self.assertRaisesRegex(KvError, 'is a lock', self.kv.put, 'a', 1, ttl='keep')
+            self.assertRaisesRegex(KvError, 'is a lock', self.kv.put, 'a', 1)
         self.assertTrue(self.kv.update('a', lambda _: 1))
         with self.kv.lock('leader', ttl=600, value='here'):
             self.assertTrue(self.kv.update('leader', lambda _: 'there'))

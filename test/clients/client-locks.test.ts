@@ -47,6 +47,8 @@ describe('data in the key of a lock', () => {
     ['update of a derived client', (key) => kv.namespace('default').update(key, () => 'data')],
     ['update of a collection', (key) => kv.collection('', z.string()).update(key, () => 'data')],
     ['update of a counter', (key) => kv.counter(key).update(() => 1)],
+    ['a plain put', (key) => kv.put(key, 'data')],
+    ['transact', (key) => kv.transact((tx) => tx.put(key, 'data'))],
     ['put with keep', (key) => kv.put(key, 'data', { ttl: 'keep' })],
     ['putStream with keep', (key) => kv.putStream(key, new Blob(['data']), { ttl: 'keep' })],
     ['atomic with keep', (key) => kv.atomic().set(key, 'data', { ttl: 'keep' }).commit()],

@@ -126,9 +126,8 @@ class KvClient:
         The options are those of `Transaction.put`. `ttl='keep'` leaves the time to live or the lease that the key has.
         """
         data, kind = encode_value(value, content_type)
-        if ttl == 'keep' and any(name == key for _, name, _ in self._empty_locks.copy()):
-            self._refuse_own_lock(self.get(key))
         if ttl == 'keep' or len(data) > SMALL_MAX:
+            self._check_put(key, lease)
             return put_alone(self._api, key, data, {'content-type': kind}, ttl, tags, if_revision, lease)
         change = self.transaction()
         return change.put(key, data, ttl=ttl, tags=tags, if_revision=if_revision, lease=lease, content_type=kind).commit()
@@ -146,6 +145,8 @@ class KvClient:
             raise invalid(f'put_many takes a dict of keys and values, not {type(values).__name__}')
         fields = put_fields(ttl, tags, lease)
         encoded = {check_text('a key', key): encode_value(value) for key, value in values.items()}
+        for key in encoded:
+            self._check_put(key, lease)
         small = (
             {'key': key, 'content_type': kind, **value_fields(data), **fields}
             for key, (data, kind) in encoded.items()
@@ -329,11 +330,16 @@ class KvClient:
         """
         return Lock(self._api, name, ttl, wait, value, margin, self._empty_locks)
 
+    def _check_put(self, key: str, lease: Optional[int]) -> None:
+        """Without a lease, a put to a lock either replaces the lock, or is deleted with it."""
+        if lease is None and any(name == key for _, name, _ in self._empty_locks.copy()):
+            self._refuse_own_lock(self.get(key))
+
     def _refuse_own_lock(self, entry: Optional[Entry]) -> None:
         """A lock with a value describes its holder, who may update that. One without a value was mistaken for the data."""
         if entry is not None and (self._api.namespace, entry.key, entry.lease) in self._empty_locks:
             raise invalid(
-                f'{entry.key!r} is a lock that this client holds, so the value would be deleted at its release: '
+                f'{entry.key!r} is a lock that this client holds, so it cannot keep data: '
                 f"give the lock a name of its own, such as {'locks/' + entry.key!r}"
             )
 

@@ -18,6 +18,7 @@ class Transaction:
 
     def __init__(self, client: KvClient):
         self._api = client._api
+        self._check_put = client._check_put
         # Each with the revision that its key must have.
         self._operations: list[tuple[dict[str, Any], Optional[int]]] = []
         self._checks: list[dict[str, Any]] = []
@@ -41,6 +42,7 @@ class Transaction:
         `if_revision` is that of the entry that the change is based on; 0: there is none.
         """
         data, kind = encode_value(value, content_type)
+        self._check_put(key, lease)
         return self._add('put', key, if_revision, content_type=kind, **value_fields(data), **put_fields(ttl, tags, lease))
 
     def delete(self, key: str, *, if_revision: Optional[int] = None) -> Transaction:

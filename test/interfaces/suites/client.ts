@@ -232,7 +232,8 @@ export function testClient(store: Store): void {
     const lost = await Promise.all(['deleted', 'replaced', 'taken'].map(lock));
     const aborted = Promise.all(lost.map(({ signal }) => once(signal, 'abort')));
     await kv.put('kept', 'another address', { lease: kept.lease.id });
-    await Promise.all([kv.delete('deleted'), kv.put('replaced', ''), kv.delete('taken')]);
+    await using other = new KvClient(store.endpoints, { namespace: kv.namespaceName });
+    await Promise.all([kv.delete('deleted'), other.put('replaced', ''), kv.delete('taken')]);
     const next = await lock('taken');
     await aborted;
     for (const each of lost) {

@@ -148,7 +148,7 @@ export class CallContext {
     checkOptions(options, CALL_RULES);
     const call = buildHttpCall(name, request, { namespace: this.namespace });
     if (call.isWrite) checkGuards(name, request);
-    if (name === 'Put' || name === 'Transaction') this.#checkKeptTtls(request);
+    if (name === 'Put' || name === 'Transaction') this.#checkPuts(name, request);
     const given = callOptionsOf(options);
     return (credentials = this.credentials, callOptions = given) =>
       this.pipeline.transport.run(call, credentials, callOptions, (answer, followsUnknown) =>
@@ -156,12 +156,14 @@ export class CallContext {
       );
   }
 
-  #checkKeptTtls(fields: object): void {
+  #checkPuts(name: OperationName, fields: object): void {
     const request = fields as Partial<RequestOf<'Put'> & RequestOf<'Transaction'>>;
-    const { namespace, operations, success, failure } = request;
-    for (const put of [request, operations, success, failure].flat()) {
-      if (put?.keep_ttl === true)
-        this.pipeline.locks.checkKeptTtl(namespace || this.namespace, put.key ?? '');
-    }
+    const { namespace, operations = [], success = [], failure = [] } = request;
+    const puts =
+      name === 'Put'
+        ? [request]
+        : [operations, success, failure].flat().filter((each) => /^put$/i.test(each?.type));
+    for (const { key = '', lease } of puts)
+      if (!lease) this.pipeline.locks.checkPut(namespace || this.namespace, key);
   }
 }

@@ -12,14 +12,14 @@ import { GET_BATCH_KIND, type GetItem, WRITE_BATCH_KIND, type WriteItem } from '
 
 const LARGE_CONCURRENCY_MAX = 4;
 
-export interface KeptTtlGuard {
-  /** Throws to refuse a put that keeps the time to live or lease of this key. */
-  checkKeptTtl(namespace: string, key: string): void;
+export interface PutGuard {
+  /** Throws to refuse a put to this key that names no lease. */
+  checkPut(namespace: string, key: string): void;
 }
 
 export class Pipeline {
   readonly transport: Transport;
-  readonly locks: KeptTtlGuard;
+  readonly locks: PutGuard;
   /** Makes calls on the same key take effect in the order in which they were made. */
   readonly order: CallOrder;
   readonly mergedWrites: MergedWrites;
@@ -30,7 +30,7 @@ export class Pipeline {
   readonly #slots = new Slots(LARGE_CONCURRENCY_MAX);
   readonly #writes: Batches<WriteItem>;
 
-  constructor(transport: Transport, locks: KeptTtlGuard) {
+  constructor(transport: Transport, locks: PutGuard) {
     this.transport = transport;
     this.locks = locks;
     this.order = new CallOrder(transport);

@@ -39,7 +39,7 @@ export function put(
 ): Promise<Written> {
   return context.observe('Put', key, options, () => {
     const item = buildPutItem(context.targetOf(key), value, options, strings);
-    if (options.ttl === 'keep') context.pipeline.locks.checkKeptTtl(context.namespace, key);
+    if (!options.lease) context.pipeline.locks.checkPut(context.namespace, key);
     return writeInOrder(context, item) as Promise<Written>;
   });
 }
@@ -60,7 +60,7 @@ export function putLater(
   const steps = async (position: QueuePosition) => {
     const resolved = await position.holdDuring(value);
     const item = buildPutItem(context.targetOf(key), resolved, given, strings);
-    if (given.ttl === 'keep') pipeline.locks.checkKeptTtl(context.namespace, key);
+    if (!given.lease) pipeline.locks.checkPut(context.namespace, key);
     return position.runStep(() => pipeline.write(item, credentials)) as Promise<Written>;
   };
   return context.observe('Put', key, given, () =>

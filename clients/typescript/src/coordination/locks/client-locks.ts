@@ -26,6 +26,8 @@ interface LockUse {
 
 export class ClientLocks {
   readonly #uses = new Set<LockUse>();
+  /** The held locks without a value, by `idOf`. */
+  readonly #emptyLocks = new Map<string, Lock>();
   readonly #waitsAndJobs = new PendingCalls();
 
   async acquire(
@@ -37,8 +39,8 @@ export class ClientLocks {
     const use = this.#begin(options, { hasJob: false, borrower });
     const end = () => this.#uses.delete(use);
     try {
-      use.lock = await this.#track(use, Lock.acquire(kv, name, options, use.closing.signal));
-      return use.lock;
+      const lock = await this.#track(use, Lock.acquire(kv, name, options, use.closing.signal));
+      return this.#hold(use, lock);
     } finally {
       const signal = use.lock?.lease.signal;
       if (signal === undefined || signal.aborted) end();
@@ -59,10 +61,10 @@ export class ClientLocks {
     const run = async (): Promise<Result> => {
       try {
         // The job may only wait for its signal, which does not keep a process alive.
-        use.lock = await Lock.acquire(kv, name, options, use.closing.signal, {
+        const lock = await Lock.acquire(kv, name, options, use.closing.signal, {
           keepsProcessAlive: true,
         });
-        return await job(use.lock);
+        return await job(this.#hold(use, lock));
       } finally {
         if (use.lock !== undefined) await releaseOrExpire(use.lock.lease);
         this.#uses.delete(use);
@@ -75,20 +77,15 @@ export class ClientLocks {
    * Throws if the entry is a lock that this client holds without a value. An update keeps the lease,
    * so its data would be deleted with the lock. A value, in contrast, describes the holder.
    */
-  checkUpdatable({ key, lease, size }: Entry): void {
-    if (lease === undefined || size > 0) return;
-    if (this.#emptyLocksNamed(key).some((lock) => lock.lease.id === lease))
+  checkUpdatable({ namespace, key, lease, size }: Entry): void {
+    if (size === 0 && lease !== undefined && this.#emptyLockOf(namespace, key)?.lease.id === lease)
       throw dataInLockError(key, 'use update() alone, which is atomic');
   }
 
-  /** The same for a put with `ttl: 'keep'`. */
-  checkKeptTtl(namespace: string, key: string): void {
-    const isHeld = (lock: Lock) => lock.namespaceName === namespace && !lock.signal.aborted;
-    if (this.#emptyLocksNamed(key).some(isHeld))
-      throw dataInLockError(
-        key,
-        "describe its holder with { lease: lock.lease } instead of 'keep'",
-      );
+  /** The same for a put without a lease, which either keeps the lock's lease or replaces the lock. */
+  checkPut(namespace: string, key: string): void {
+    if (this.#emptyLockOf(namespace, key) !== undefined)
+      throw dataInLockError(key, 'describe its holder with { lease: lock.lease }');
   }
 
   /**
@@ -106,10 +103,21 @@ export class ClientLocks {
     }
   }
 
-  #emptyLocksNamed(key: string): Lock[] {
-    return [...this.#uses].flatMap(({ lock, hasValue }) =>
-      !hasValue && lock?.name === key ? lock : [],
-    );
+  #emptyLockOf(namespace: string, key: string): Lock | undefined {
+    // Most clients hold no lock, and their puts need no id.
+    return this.#emptyLocks.size === 0 ? undefined : this.#emptyLocks.get(idOf(namespace, key));
+  }
+
+  /** Records a lock that was just acquired, until its lease ends. */
+  #hold(use: LockUse, lock: Lock): Lock {
+    use.lock = lock;
+    const { signal } = lock.lease;
+    if (use.hasValue || signal.aborted) return lock;
+    const id = idOf(lock.namespaceName ?? '', lock.name);
+    this.#emptyLocks.set(id, lock);
+    const forget = () => this.#emptyLocks.get(id) === lock && this.#emptyLocks.delete(id);
+    signal.addEventListener('abort', forget, { once: true });
+    return lock;
   }
 
   #track<Result>({ borrower }: LockUse, call: Promise<Result>): Promise<Result> {
@@ -131,9 +139,13 @@ export class ClientLocks {
   }
 }
 
+function idOf(namespace: string, name: string): string {
+  return `${namespace}/${name}`;
+}
+
 function dataInLockError(key: string, alternative: string): Error {
   return invalid(
-    `${describeValue(key)} is a lock that this client holds, so its data would be deleted at the release: give the lock another name, or ${alternative}`,
+    `${describeValue(key)} is a lock that this client holds, so it cannot keep data: give the lock another name, or ${alternative}`,
   );
 }
 
