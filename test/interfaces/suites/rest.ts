@@ -69,7 +69,7 @@ export function testRest(store: Store): void {
     try {
       await eventually('a change is printed', async () => {
         await fetch(`${store.rest}/api/v1/keys/${key}`, { method: 'PUT', body: 'Grace' });
-        return printed.startsWith(`put ${key} Grace\n`);
+        return printed.startsWith('all keys follow\n') && printed.includes(`put ${key} Grace\n`);
       });
     } finally {
       watcher.kill();

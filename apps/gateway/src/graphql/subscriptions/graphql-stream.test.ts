@@ -32,6 +32,26 @@ test('graphql-sse gets each change, and its watch ends when it disconnects', asy
   await eventually('the watch has ended', () => openWatches(gateway, 'graphql') === 0);
 });
 
+test('an EventSource may reconnect only if its watch cannot miss a change', async () => {
+  const open = async (options: string, lastId = '') => {
+    const query = `subscription { watch(prefix: "a" ${options}) { revision } }`;
+    const headers = { accept: 'text/event-stream', 'last-event-id': lastId };
+    const answer = await fetch(`${urlOf()}&query=${encodeURIComponent(query)}`, { headers });
+    let text = '';
+    for await (const part of answer.body ?? []) {
+      text += Buffer.from(part).toString();
+      if (text.includes('revision')) break;
+    }
+    return { type: answer.headers.get('content-type'), text };
+  };
+  expect((await open('')).text).toContain('id: ended\nevent: next');
+  const refused = await open('', 'ended');
+  expect(refused.type).not.toContain('event-stream');
+  expect(refused.text).toContain('current: true');
+  for (const options of ['current: true', 'fromRevision: 0'])
+    expect((await open(options)).text).toMatch(/^:\n\nevent: next/);
+});
+
 test('urql subscribes by fetch', async () => {
   const client = new Urql({ url: urlOf(), exchanges: [fetchExchange], fetchSubscriptions: true });
   const seen: object[] = [];

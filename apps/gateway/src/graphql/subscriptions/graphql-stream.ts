@@ -1,9 +1,12 @@
 /**
  * An operation whose results are server-sent events: the "distinct connections" mode of the protocol
  * of `graphql-sse`. A stream that ends without the event `complete` makes its clients reconnect.
+ *
+ * A plain `EventSource` reconnects with the same document. Unless that names where to begin, it would
+ * miss the changes in between. So such a stream gets an event id, and its reconnection is refused.
  */
 import { finished } from 'node:stream/promises';
-import { type Failure, isFailure } from '@kvstore/contract';
+import { errorRow, type Failure, failure, FailureException, isFailure } from '@kvstore/contract';
 import { isOutage } from '@kvstore/service';
 import type { HttpCall } from '../../http/http-call.ts';
 import { EventResponse } from '../../http/watch/event-response.ts';
@@ -14,6 +17,11 @@ import { type Subscriber, Subscription, type SubscriptionDependencies } from './
 
 const NEXT = Buffer.from('event: next\ndata: ');
 const EVENT_END = Buffer.from('\n\n');
+const NO_RESUMPTION = Buffer.from('id: ended\n');
+const CHANGES_ARE_MISSING = failure(
+  'REVISION_COMPACTED',
+  'This subscription was interrupted, and cannot continue without a gap. Add current: true to watch: it then starts over with the present keys.',
+);
 
 export class GraphqlStream implements Subscriber {
   /** The client's HTTP call, which opened this stream. */
@@ -21,6 +29,8 @@ export class GraphqlStream implements Subscriber {
   readonly outbox: Outbox;
   readonly #dependencies: SubscriptionDependencies;
   readonly #response: EventResponse;
+  /** Whether the next event gets the id that prevents a reconnection. */
+  #needsId = false;
 
   constructor(call: HttpCall, parts: SubscriptionDependencies) {
     this.sender = call;
@@ -32,6 +42,9 @@ export class GraphqlStream implements Subscriber {
   /** Throws only before anything is sent. */
   async subscribe(prepared: PreparedOperation, extensions: unknown): Promise<void> {
     const subscription = new Subscription(this.#dependencies, prepared, this);
+    const isReconnection = this.sender.field('last-event-id') === 'ended';
+    this.#needsId = subscription.beginsAtPresent;
+    if (isReconnection && this.#needsId) return this.#refuse(CHANGES_ARE_MISSING);
     const caller = await this.#dependencies.service.calls.authenticateWatcher(
       this.sender.credentials,
     );
@@ -49,7 +62,8 @@ export class GraphqlStream implements Subscriber {
   }
 
   sendResults(results: readonly Buffer[]): void {
-    const parts: Buffer[] = [];
+    const parts: Buffer[] = this.#needsId ? [NO_RESUMPTION] : [];
+    this.#needsId = false;
     for (const result of results) parts.push(NEXT, result, EVENT_END);
     this.#response.write(Buffer.concat(parts));
   }
@@ -85,5 +99,11 @@ export class GraphqlStream implements Subscriber {
   askToReconnect({ code }: Failure): void {
     this.#response.write(`: ${code}: connect again\n\n`);
     this.#response.end();
+  }
+
+  #refuse(why: Failure): void {
+    const { calls } = this.#dependencies.service;
+    const errors = refusalErrors(new FailureException(why), calls, this.sender.requestId);
+    this.#response.refuse(errorRow(why.code).http, resultJson(errors));
   }
 }

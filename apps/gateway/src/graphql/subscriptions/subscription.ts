@@ -103,6 +103,19 @@ export class Subscription implements WatchOutput, OutboxSender {
     };
   }
 
+  /** Whether the watch has neither a snapshot nor a revision to begin with. */
+  get beginsAtPresent(): boolean {
+    try {
+      const args = argumentsOf(this.#field, this.#selection.variables) as SubscriptionArgs['watch'];
+      return (
+        args.current !== true && args.leaseOnly !== true && (args.fromRevision ?? null) === null
+      );
+    } catch {
+      // `start` reports invalid arguments.
+      return false;
+    }
+  }
+
   /** Starts the watch. `extensions` is the `extensions` member of the GraphQL request. */
   start(extensions: unknown): void {
     try {

@@ -57,6 +57,13 @@ export class EventResponse implements WatchConnection {
     this.#response.on('close', () => clearTimeout(linger));
   }
 
+  /** Answers with an error status in place of the stream, after which `EventSource` gives up. */
+  refuse(status: number, json: string): void {
+    this.#reply.hijack();
+    const headers = { 'content-type': 'application/json', [REQUEST_ID_HEADER]: this.#requestId };
+    this.#response.writeHead(status, headers).end(json);
+  }
+
   disconnect(): void {
     this.#response.destroy();
   }

@@ -132,16 +132,19 @@ test('a watch can request one key, a range, previous entries and progress events
   expect(revisions).toEqual(revisions.toSorted((a, b) => a - b));
 });
 
-test('a compacted revision is reported once with the oldest revision, where the next connection resumes', async () => {
+test('a compacted revision ends the watch for good, so that EventSource does not resume beyond the gap', async () => {
   for (const value of ['1', '2', '3']) await put('k', value);
   await gateway.client.compact();
   const events = await watch('k?from_revision=1');
   await once(events.response, 'end');
   expect(events.all).toMatchObject([
-    { event: 'compacted', id: '3', data: { code: 'REVISION_COMPACTED', oldest: 3 } },
+    { event: 'compacted', id: 'ended', data: { code: 'REVISION_COMPACTED', oldest: 3 } },
   ]);
-  const next = await watch('k?from_revision=1', { 'last-event-id': '3' });
-  expect(await next.first(1)).toMatchObject([{ event: 'open', id: '3' }]);
+  const headers = { 'last-event-id': 'ended' };
+  expect(problemOf(await gateway.request('/api/v1/watch/k', { headers }))).toMatchObject({
+    status: 410,
+    detail: expect.stringContaining('current=true'),
+  });
 });
 
 test('an invalid watch gets a problem document', async () => {

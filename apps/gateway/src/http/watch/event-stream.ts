@@ -3,6 +3,8 @@
  * `progress` while idle. The id of these events is their revision, so a browser that reconnects
  * resumes where it left off. A watch that fails ends with `compacted` or `failed`.
  *
+ * Invariant: no event has an id from which a client would resume beyond a change that it has missed.
+ *
  * The HTTP response begins with the first write. Until then, the request can still be refused with
  * an error status.
  *
@@ -22,6 +24,9 @@ import {
 } from '@kvstore/service';
 import type { Revision } from '@kvstore/std';
 import { EventResponse } from './event-response.ts';
+
+/** The id of a `compacted` event. A request that resumes from it is refused, so `EventSource` gives up. */
+export const ENDED_ID = 'ended';
 
 const RETRY_MS = 1_000;
 const EVENT_END = Buffer.from('\n\n');
@@ -93,14 +98,12 @@ export class EventStream implements WatchOutput {
 
   /**
    * Ends the watch in one of three ways:
-   *   - If its revision is compacted, with a `compacted` event. The event's id is the oldest
-   *     retained revision, so a reconnecting browser resumes after the gap.
+   *   - If its revision is compacted, with a `compacted` event, which ends the watch for good.
    *   - Otherwise, if the response has begun, with a `failed` event.
    *   - Otherwise without an event: the failure goes to `onOpened`, which refuses the request.
    */
   end(why: Failure, deliveredRevision: Revision | undefined): void {
-    const oldest = why.code === 'REVISION_COMPACTED' ? why.extra?.['oldest'] : undefined;
-    const isCompacted = oldest !== undefined;
+    const isCompacted = why.code === 'REVISION_COMPACTED' && why.extra?.['oldest'] !== undefined;
     if (!this.connection.hasBegun && !isCompacted) {
       this.#onOpened(why);
       return;
@@ -109,7 +112,7 @@ export class EventStream implements WatchOutput {
       revision: deliveredRevision,
       ...problemOf(why, this.#request.id),
     });
-    if (isCompacted) this.#write(eventOf('compacted', oldest as Revision, problem));
+    if (isCompacted) this.#write(eventOf('compacted', ENDED_ID, problem));
     else this.#write(`event: failed\ndata: ${problem}\n\n`);
     this.connection.end();
     this.#onOpened(undefined);

@@ -7,16 +7,21 @@
 import { isOutage, isStoreId, Service, type WatchCall } from '@kvstore/service';
 import { Controller, Get, Inject, Req, Res } from '@nestjs/common';
 import { type Route, type StreamRequestOf, streamOf } from '@kvstore/api';
-import { type Failure, FailureException, isFailure, refuse } from '@kvstore/contract';
+import { type Failure, failure, FailureException, isFailure, refuse } from '@kvstore/contract';
 import type { HttpReply, HttpRequest } from '@kvstore/nest-kit';
 import { isCount } from '@kvstore/std';
 import { HttpCall } from '../http-call.ts';
 import { requestDecoder } from '../json/request.ts';
 import { queryOf } from '../request-target.ts';
-import { EventStream } from './event-stream.ts';
+import { ENDED_ID, EventStream } from './event-stream.ts';
 
 const { request: requestSchema, routes } = streamOf('Watch');
 const decode = requestDecoder<StreamRequestOf<'Watch'>>(requestSchema, routes[0] as Route);
+
+const CHANGES_ARE_MISSING = failure(
+  'REVISION_COMPACTED',
+  'This watch has ended, because history no longer has its next changes. Add current=true to its URL: it then starts over with the present keys.',
+);
 
 @Controller('api/v1/watch')
 export class WatchController {
@@ -98,6 +103,7 @@ function shouldReconnect(refusal: Failure, isResuming: boolean, wantsSnapshot: b
 function withLastEvent(message: StreamRequestOf<'Watch'>, { raw }: HttpRequest): WatchCall {
   const last = raw.headers['last-event-id'];
   if (typeof last !== 'string' || last === '') return message;
+  if (last === ENDED_ID) throw new FailureException(CHANGES_ARE_MISSING);
   // An event id is `REVISION` or `REVISION@STORE_ID`.
   const [, digits, store] = /^(\d{1,16})(?:@(.*))?$/.exec(last) ?? [];
   const revision = Number(digits);
