@@ -135,3 +135,16 @@ test('a standby that proves a rollback pauses the sinks once, and lowers lost_fr
   const promoted = await west.mirror('promote', { force: true });
   expect(promoted['lost_from']).toBeLessThanOrEqual(Number(reused));
 });
+
+test('a reader that has not noticed a replay does not acknowledge it', async () => {
+  const region = await MemoryRegion.start();
+  await region.call('PUT', 'admin/sinks/out', { destination: 'pull' });
+  await region.call('PUT', 'keys/a', 'v');
+  const read = (after: unknown) => region.call('GET', `changes?sink=out&after=${String(after)}`);
+  const first = await region.call('GET', 'changes?sink=out');
+  expect(await read(first['next'])).toMatchObject({ changes: [] });
+  await region.call('POST', 'admin/sinks/out/resume', { after: '0' });
+  const replay = await read(first['next']);
+  expect(replay).toMatchObject({ changes: [{ key: 'a' }] });
+  expect(await read(replay['next'])).toMatchObject({ changes: [] });
+});

@@ -77,6 +77,8 @@ export const RESTORED_METADATA_LEVEL = 26;
 export const LIVE_SCANS_LEVEL = 27;
 export const KEPT_CREATION_LEVEL = 31;
 export const JSON_COUNTERS_LEVEL = 32;
+/** From this level on, every gateway reads a cursor that names the run of its pull sink. */
+export const SINK_RUNS_LEVEL = 32;
 
 /** The level of the first release, which cannot open data of a higher level. */
 export const FIRST_RELEASE_LEVEL = 1;

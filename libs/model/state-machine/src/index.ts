@@ -80,6 +80,7 @@ export {
   TRANSACTION_UPLOADS_LEVEL,
   RESTORED_METADATA_LEVEL,
   WORK_LIMIT_LEVEL,
+  SINK_RUNS_LEVEL,
 } from './feature-level.ts';
 export { readU32, readU64, u64Bytes, utf8Length } from './records/fixed-fields.ts';
 export type {

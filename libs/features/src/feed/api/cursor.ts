@@ -18,6 +18,9 @@
  * part of the position:
  *
  *   <cluster>:<revision>:<n>-<run>
+ *
+ * The `next` of a pull sink always has such a suffix, by which the sink knows a reader that has not
+ * noticed a replay.
  */
 import { randomBytes } from 'node:crypto';
 import { type Failure, failure } from '@kvstore/contract';
@@ -51,11 +54,13 @@ interface Snapshot {
 }
 
 export const SNAPSHOT_END = '~';
+/** Stands for the run of a sink that has sent no change twice. */
+export const FIRST_RUN = '00000000';
 
 const CLUSTER_PART = /([\da-f]{13}):/.source;
 const REVISION_PART = /(\d{1,16})/.source;
-/** `:<n>` or `:<n>-<run>`. Captures only `n`. */
-const CHANGE_PART = /:(\d{1,9})(?:-[\da-f]{8})?/.source;
+/** `:<n>`, `-<run>`, both or nothing. Captures only `n`. */
+const CHANGE_PART = /(?::(\d{1,9}))?(?:-[\da-f]{8})?/.source;
 /** `:<run>.<sent>.<next>`. Captures all three. */
 const SNAPSHOT_PART = /:([\da-f]{8})[.](\d{1,15})[.]([\w-]{0,2048}|~)/.source;
 const CURSOR_PATTERN = new RegExp(
@@ -68,6 +73,13 @@ export function cursorAfter(revision: Revision): Cursor {
 
 export function newRunId(): string {
   return randomBytes(4).toString('hex');
+}
+
+/** The run that a cursor names, if any. A change's id without one is of the first run. */
+export function runOf(text: string): string | undefined {
+  const [, , , n, snapshotRun] = CURSOR_PATTERN.exec(text) ?? [];
+  const suffix = /-([\da-f]{8})$/.exec(text)?.[1];
+  return snapshotRun ?? suffix ?? (n === undefined ? undefined : FIRST_RUN);
 }
 
 export function snapshotAt(revision: Revision, run: string): Cursor {

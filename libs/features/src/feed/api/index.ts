@@ -1,5 +1,14 @@
 /** The feed, its cursor, stored sinks and the holds of standbys. See ../DESIGN.md. */
-export { type Cursor, cursorAfter, cursorText, isAhead, isCursor, isInSnapshot } from './cursor.ts';
+export {
+  type Cursor,
+  cursorAfter,
+  cursorText,
+  FIRST_RUN,
+  runOf,
+  isAhead,
+  isCursor,
+  isInSnapshot,
+} from './cursor.ts';
 export { ownerOf, currentRevisionQuery, ownerAccessCheck } from './feed-access.ts';
 export {
   type ExpiryLimit,

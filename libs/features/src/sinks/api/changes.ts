@@ -28,6 +28,7 @@ import {
   TimeLeft,
   readWholeChunkedValue,
 } from '@kvstore/service';
+import { SINK_RUNS_LEVEL } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import {
   throwCompacted,
@@ -38,6 +39,7 @@ import {
   Feed,
   type FeedEvent,
   type FeedRange,
+  FIRST_RUN,
   hasGap,
   isAhead,
   isInSnapshot,
@@ -49,6 +51,7 @@ import {
   type AccessCheck,
   ownerAccessCheck,
   resynced,
+  runOf,
   type Sink,
   SinkRequest,
 } from '../../feed/api/index.ts';
@@ -82,6 +85,7 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   const checkAccess = createAccessCheck(range, sink, context);
   orThrow(await checkAccess());
 
+  const namesRuns = sink !== undefined && context.client.featureLevel >= SINK_RUNS_LEVEL;
   const requestedCursor =
     after === '' ? undefined : sinkRequest.parseCursor(after, currentRevision);
   // Without a cursor in the request, the page begins at the sink's stored cursor. If there is no
@@ -89,7 +93,7 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   const start =
     sink === undefined
       ? { from: requestedCursor ?? cursorAfter(currentRevision), run: undefined }
-      : await acknowledge(name, requestedCursor, sinkRequest);
+      : await acknowledge(name, requestedCursor, namesRuns ? runOf(after) : undefined, sinkRequest);
   await sinkRequest.authorizeHistory(range, start.from.revision);
   const region = regionOf(context);
   const { client } = context.gateway;
@@ -121,7 +125,8 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   const isSinkDrained = sink !== undefined && firstEvent === undefined && !more;
   if (isSinkDrained && (await region.mirror?.follower.isReplaced()))
     throw new FailureException(failure('NOT_PRIMARY', SINK_MOVED_DETAIL));
-  const next = cursorText(requireStoreId(client), page.next);
+  const suffix = namesRuns && page.next.snapshot === undefined ? `-${start.run ?? FIRST_RUN}` : '';
+  const next = cursorText(requireStoreId(client), page.next) + suffix;
   // `large_value` asks for a value that the feed omits because of its size. The option requires a
   // limit of 1, so `firstEvent` is then the only event.
   const events =
@@ -246,8 +251,17 @@ async function authorizedPullSink(
  * Moves the cursor of the sink forward, never back. Returns where the page begins, and the sink's
  * `run`. The page begins at `after`, even if that is behind the sink's cursor. The caller is
  * already authorized, so the write skips the access checks (`unguardedDefinitions`).
+ *
+ * A cursor from before a replay, whose `readersRun` is an earlier one, acknowledges nothing.
  */
-async function acknowledge(name: string, after: Cursor | undefined, sinkRequest: SinkRequest) {
+async function acknowledge(
+  name: string,
+  requested: Cursor | undefined,
+  readersRun: string | undefined,
+  sinkRequest: SinkRequest,
+) {
+  const cursorFor = ({ run = FIRST_RUN, cursor }: Sink): Cursor | undefined =>
+    requested && (readersRun ?? run) !== run && isAhead(requested, cursor) ? undefined : requested;
   const { oldest, revision } = await sinkRequest.readRetention();
   const found = await sinkRequest.update(name, sinkRequest.unguardedDefinitions, (storedSink) => {
     if (storedSink.mode !== 'active') {
@@ -255,6 +269,7 @@ async function acknowledge(name: string, after: Cursor | undefined, sinkRequest:
         conditionFailed('sink-paused', `The sink ${name} is paused: see \`kvstore sink list\`.`),
       );
     }
+    const after = cursorFor(storedSink);
     const advancesCursor = after !== undefined && isAhead(after, storedSink.cursor);
     const sink = advancesCursor ? { ...storedSink, cursor: after } : storedSink;
     // A gap means that changes after the cursor have been dropped from history. With the setting
@@ -264,7 +279,9 @@ async function acknowledge(name: string, after: Cursor | undefined, sinkRequest:
     return throwCompacted(`The sink ${name} is lost. ${gapText(name, sink, oldest)}`, oldest);
   });
   await recordRead(found, sinkRequest);
-  const { cursor, run } = decodeSink(found);
+  const sink = decodeSink(found);
+  const { cursor, run } = sink;
+  const after = cursorFor(sink);
   // As an exception, ignore `after` if the sink has started a new snapshot, as after a resync.
   const isNewSnapshot = isInSnapshot(cursor) && cursor.snapshot?.run !== after?.snapshot?.run;
   return { from: isNewSnapshot ? cursor : (after ?? cursor), run };
