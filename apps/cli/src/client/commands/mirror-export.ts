@@ -8,9 +8,7 @@
  */
 import { type KvClient, KvError, type ReplyOf } from '@kvstore/client';
 import { CommandError } from '../../command-error.ts';
-import { notice } from '../../terminal.ts';
 import type { Row } from '../output.ts';
-import { lacksField } from './earlier-release.ts';
 
 type Change = NonNullable<ReplyOf<'Changes'>['changes']>[number];
 
@@ -28,10 +26,7 @@ export async function* changesFrom(kv: KvClient, from: number): AsyncGenerator<R
     const page = await kv.call('Changes', { ...ALL_NAMESPACES, after }).catch(explainCompaction);
     for (const change of page.changes ?? []) {
       // Skip leased keys, which are never copied to another region.
-      if (!change.lease)
-        yield await withLargeValue(kv, change, after).catch((error: unknown) =>
-          skipValueOnOldGateway(change, error),
-        );
+      if (!change.lease) yield await withLargeValue(kv, change, after);
       after = change.id ?? after;
     }
     if (page.more !== true) return;
@@ -58,18 +53,6 @@ async function withLargeValue(kv: KvClient, change: Change, after: string): Prom
   }
   const { value, encoding, content_encoding } = fetched;
   return { ...others, value, encoding, content_encoding };
-}
-
-/**
- * If an earlier release cannot supply a large value, warn and continue, so that the other lines are
- * not lost.
- */
-function skipValueOnOldGateway(change: Change, error: unknown): Row {
-  if (!lacksField(error, 'large_value')) throw error;
-  notice(
-    `the large value of the change ${change.id} is left out: upgrade this region, or read it at the etcd port`,
-  );
-  return { ...change };
 }
 
 async function readValueFromFeed(kv: KvClient, { id }: Change, after: string) {
