@@ -234,7 +234,11 @@ function clientOperationOf(method: protobuf.Method): ClientOperation {
   const { name, requestType: request, responseType: reply } = method;
   const asked = method.parent?.parent?.get(request) as protobuf.Type | null | undefined;
   const fields = asked?.fields ?? {};
-  const flags = { once: 'idempotency_key' in fields, namespaced: 'namespace' in fields };
+  const flags = {
+    once: 'idempotency_key' in fields,
+    namespaced: 'namespace' in fields,
+    hasConsistency: 'consistency' in fields,
+  };
   const route = { ...routesOf(method)[0], ...flags };
   return { name, request, reply, comment: commentOf(method), route };
 }

@@ -12,6 +12,7 @@ import {
   type FeatureConfig,
   regionOptionConflict,
 } from '@kvstore/features/options';
+import { PeerlessRegion } from '@kvstore/features/regions/api';
 import { StartError } from '@kvstore/lifecycle';
 import type { MetricRegistry, MetricSource } from '@kvstore/metrics';
 import {
@@ -151,7 +152,9 @@ export async function openGateway(
     access,
     protection: isMainThread ? new ProtectionMonitor(protection, access, log) : undefined,
     audit,
-    workers: [region, sinks?.worker].filter((worker) => worker !== undefined),
+    workers: [region ?? new PeerlessRegion(client), sinks?.worker].filter(
+      (worker) => worker !== undefined,
+    ),
     tls,
     metrics,
     health,

@@ -74,7 +74,12 @@ export const peers: readonly Fault[] = [
       await fetch(sink, { method: 'PUT', body: '{"destination":"pull"}' });
       await becomeMirror(target);
       const promote = () => send(target, 'POST', 'admin/mirror/promote', '{"force":true}');
-      await eventually('the mirror is promoted', async () => (await promote()).ok);
+      // A primary that answers would be demoted first.
+      const { pid } = target.site.provided(otherRegion);
+      process.kill(pid, 'SIGSTOP');
+      await eventually('the mirror is promoted', async () => (await promote()).ok).finally(() =>
+        process.kill(pid, 'SIGCONT'),
+      );
     },
     alerts: { fires: ['SinkNeedsResync', 'TwoPrimaries'], flags: ONE_NODE, minutes: 2 },
   },

@@ -128,7 +128,11 @@ class GrpcUnary extends GrpcExchange<UnaryCall> implements UnaryExchange {
   }
 
   setTraceResponse(value: string): void {
-    this.call.trailingMetadata = { [TRACE_RESPONSE]: value };
+    this.setHeader(TRACE_RESPONSE, value);
+  }
+
+  setHeader(name: string, value: number | string): void {
+    this.call.trailingMetadata = { ...this.call.trailingMetadata, [name]: String(value) };
   }
 
   answer(layout: Layout, response: object): void {

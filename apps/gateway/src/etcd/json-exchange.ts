@@ -112,6 +112,10 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
     this.#httpResponse.setHeader(TRACE_RESPONSE, value);
   }
 
+  setHeader(name: string, value: number | string): void {
+    if (!this.#httpResponse.headersSent) this.#httpResponse.setHeader(name, value);
+  }
+
   request(layout: Layout): Message {
     return decodeJson(layout, this.body);
   }

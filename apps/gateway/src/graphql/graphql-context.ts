@@ -50,6 +50,7 @@ export class GraphqlContext {
   readonly #memory: AnswerMemory;
   readonly #concurrencyLimit = new Semaphore(CONCURRENT_FIELDS_MAX);
   readonly #pages: StoredEntries[] = [];
+  #headerNames: Set<string> | undefined;
 
   constructor(endpoints: Endpoints, document: Call, deadlineMs: number, memory: AnswerMemory) {
     this.text = new AnswerText(memory, deadlineMs);
@@ -86,6 +87,7 @@ export class GraphqlContext {
         arrivedMs,
         timeoutMs,
         hasDisconnected: () => this.#documentCall.hasDisconnected(),
+        setHeader: this.#setHeader,
         memory: this.#memory,
         needsValue,
         request() {
@@ -96,6 +98,13 @@ export class GraphqlContext {
     });
     return orThrow(answer);
   }
+
+  /** All fields of a document share the headers of its answer. */
+  readonly #setHeader: NonNullable<Call['setHeader']> = (name, value) => {
+    this.#headerNames ??= new Set();
+    if (!this.#headerNames.has(name)) this.#documentCall.setHeader?.(name, value);
+    this.#headerNames.add(name);
+  };
 
   /** Registers a page of a listing for `releasePages`. */
   holdPage(page: StoredEntries): void {

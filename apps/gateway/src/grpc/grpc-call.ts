@@ -76,7 +76,11 @@ export class GrpcCall implements TraceableCall {
   }
 
   setTraceResponse(value: string): void {
-    this.#call.trailingMetadata = { [TRACE_RESPONSE]: value };
+    this.setHeader(TRACE_RESPONSE, value);
+  }
+
+  setHeader(name: string, value: number | string): void {
+    this.#call.trailingMetadata = { ...this.#call.trailingMetadata, [name]: String(value) };
   }
 
   /** Throws `FailureException` if the message is invalid, or the deadline has passed. */

@@ -59,7 +59,7 @@ export class HttpCall implements TraceableCall {
     return this.field('kv-retry-age');
   }
 
-  setHeader(name: string, value: number): void {
+  setHeader(name: string, value: number | string): void {
     this.reply.raw.setHeader(name, value);
   }
 

@@ -72,15 +72,16 @@ export function consistencyOf(query: Query, minRevision: Revision | undefined): 
   const text = query.get('consistency')?.toLowerCase();
   switch (text) {
     case undefined:
-    case 'linearizable':
       return LINEARIZABLE;
+    case 'linearizable':
+      return { kind: text, isRequested: true };
     case 'lease':
     case 'eventual':
       return { kind: text };
     case 'session':
       if (minRevision === undefined)
         return refuseParameter('consistency=session needs min_revision');
-      return { kind: 'session', minRevision };
+      return { kind: 'session', minRevision, isRequested: true };
     default:
       return refuseParameter('consistency must be linearizable, lease, session or eventual');
   }

@@ -17,7 +17,7 @@ async function restartAfter(
   await west.catchUp(east);
   west.proxy.blackHole();
   await meanwhile(east, west);
-  const watch = await fetch(`${east.url}/api/v1/watch/brief`);
+  const watch = await fetch(`${east.url}/api/v1/watch/brief?consistency=eventual`);
   await east.restartFollower();
   east.client.nowMs += 61_000;
   await east.revision();

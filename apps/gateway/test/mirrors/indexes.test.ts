@@ -90,7 +90,10 @@ test('a standby warns if its feature level loses the order of creation, and name
 /** The keys in the order of the index `created`. */
 async function inOrder(region: MemoryRegion): Promise<string> {
   await until(async () => (await region.call('GET', 'admin/indexes/created'))['state'] === 'ready');
-  const { entries } = await region.call('GET', 'indexes/created?keys_only=true');
+  const { entries } = await region.call(
+    'GET',
+    'indexes/created?keys_only=true&consistency=eventual',
+  );
   return (entries as { key: string }[]).map(({ key }) => key).join('');
 }
 

@@ -169,8 +169,10 @@ export class MemoryRegion {
     return !('code' in (await this.call('DELETE', 'keys/never-written')));
   }
 
+  /** The value in this store, whatever its role. */
   async text(key: string): Promise<string | number> {
-    const { status, text } = await this.harness.request(`/api/v1/keys/${key}`);
+    const path = `/api/v1/keys/${key}${key.includes('?') ? '&' : '?'}consistency=eventual`;
+    const { status, text } = await this.harness.request(path);
     return status === 200 ? text : status;
   }
 

@@ -9,11 +9,14 @@ test('a standby follows the appends and corrections of a series, and counts the 
   for (const value of [3, 1, 4, 2]) await append(primary, value);
   await standby.catchUp(primary);
   expect(await append(standby, 9)).toHaveProperty('code');
-  expect(await standby.call('GET', 'series/s')).toMatchObject({
+  expect(await standby.call('GET', 'series/s?consistency=eventual')).toMatchObject({
     samples: [{ time_ms: 1, value: 2 }],
   });
   const { groups } = await primary.call('GET', 'usage?delimiter=/');
-  expect(await standby.call('GET', 'usage?delimiter=/')).toMatchObject({ keys: 5, groups });
+  expect(await standby.call('GET', 'usage?delimiter=/&consistency=eventual')).toMatchObject({
+    keys: 5,
+    groups,
+  });
 });
 
 test('corrections still win in a full copy, which writes the blocks in the order of their keys', async () => {
@@ -27,5 +30,5 @@ test('corrections still win in a full copy, which writes the blocks in the order
   }
   await standby.mirror('follow');
   await standby.catchUp(primary);
-  expect(await standby.call('GET', 'series/s')).toMatchObject({ samples });
+  expect(await standby.call('GET', 'series/s?consistency=eventual')).toMatchObject({ samples });
 });

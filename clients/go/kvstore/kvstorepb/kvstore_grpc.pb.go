@@ -264,7 +264,7 @@ type KVStoreClient interface {
 	// Fails with CONDITION_FAILED if this store has writes that the peer lacks, or if the peer is this store or a mirror.
 	// Example: {}
 	MirrorFollow(ctx context.Context, in *MirrorFollowRequest, opts ...grpc.CallOption) (*MirrorFollowResponse, error)
-	// Makes a primary refuse writes with NOT_PRIMARY. It still serves reads, and still replicates to its standby.
+	// Makes a primary refuse writes and default reads with NOT_PRIMARY. It still replicates to its standby.
 	// Example: {}
 	MirrorDemote(ctx context.Context, in *MirrorDemoteRequest, opts ...grpc.CallOption) (*MirrorDemoteResponse, error)
 	// Makes a standby the primary. It demotes its source first, and waits until all writes are copied. Before that it
@@ -284,8 +284,8 @@ type KVStoreClient interface {
 	// Lists the active-active namespaces, with their state and conflicts.
 	// Example: {}
 	ActiveList(ctx context.Context, in *ActiveListRequest, opts ...grpc.CallOption) (*ActiveListResponse, error)
-	// Turns off active-active replication of a namespace. Its keys are kept, and writes not yet replicated are not sent.
-	// Succeeds even if the namespace is not active-active.
+	// Turns off active-active replication of a namespace. Its keys are kept. Waits until the other region has all
+	// writes of this one, and fails with CONDITION_FAILED if it does not get them. Succeeds even if the namespace is not active-active.
 	// Example: {"namespace": "carts"}
 	ActiveRemove(ctx context.Context, in *ActiveRemoveRequest, opts ...grpc.CallOption) (*ActiveRemoveResponse, error)
 	// Reads the next writes of an active-active namespace. This method is for replication between stores; applications
@@ -1549,7 +1549,7 @@ type KVStoreServer interface {
 	// Fails with CONDITION_FAILED if this store has writes that the peer lacks, or if the peer is this store or a mirror.
 	// Example: {}
 	MirrorFollow(context.Context, *MirrorFollowRequest) (*MirrorFollowResponse, error)
-	// Makes a primary refuse writes with NOT_PRIMARY. It still serves reads, and still replicates to its standby.
+	// Makes a primary refuse writes and default reads with NOT_PRIMARY. It still replicates to its standby.
 	// Example: {}
 	MirrorDemote(context.Context, *MirrorDemoteRequest) (*MirrorDemoteResponse, error)
 	// Makes a standby the primary. It demotes its source first, and waits until all writes are copied. Before that it
@@ -1569,8 +1569,8 @@ type KVStoreServer interface {
 	// Lists the active-active namespaces, with their state and conflicts.
 	// Example: {}
 	ActiveList(context.Context, *ActiveListRequest) (*ActiveListResponse, error)
-	// Turns off active-active replication of a namespace. Its keys are kept, and writes not yet replicated are not sent.
-	// Succeeds even if the namespace is not active-active.
+	// Turns off active-active replication of a namespace. Its keys are kept. Waits until the other region has all
+	// writes of this one, and fails with CONDITION_FAILED if it does not get them. Succeeds even if the namespace is not active-active.
 	// Example: {"namespace": "carts"}
 	ActiveRemove(context.Context, *ActiveRemoveRequest) (*ActiveRemoveResponse, error)
 	// Reads the next writes of an active-active namespace. This method is for replication between stores; applications

@@ -200,6 +200,7 @@ export interface SubscriptionArgs {
     readonly reverse?: boolean | null;
     readonly lease?: number | null;
     readonly leaseOnly?: boolean | null;
+    readonly consistency?: 'LINEARIZABLE' | 'LEASE' | 'SESSION' | 'EVENTUAL' | null;
   };
 }
 

@@ -16,7 +16,7 @@ extend type Query {
     "The keys to read, 1 to 1,000."
     keys: [String!]!
     ${namespaceOf('keys')}
-    ${CONSISTENCY} = LINEARIZABLE
+    ${CONSISTENCY}
     ${MIN_REVISION}
   ): [Entry]
 }

@@ -210,7 +210,7 @@ type Query {
     key: String!
     ${namespaceOf('key')}
     ${REVISION}
-    ${CONSISTENCY} = LINEARIZABLE
+    ${CONSISTENCY}
     ${MIN_REVISION}
   ): Entry
   "Fetches an entry by its id. Returns null if the key does not exist. If the id belongs to a past version, that version is returned."

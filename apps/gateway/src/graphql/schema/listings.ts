@@ -42,7 +42,7 @@ extend type Query {
     reverse: Boolean
     ${namespaceOf('keys')}
     ${REVISION}
-    ${CONSISTENCY} = LINEARIZABLE
+    ${CONSISTENCY}
     ${MIN_REVISION}
   ): EntryConnection
   "Lists the versions of one key, newest first, including its deletions and expirations."
@@ -52,12 +52,12 @@ extend type Query {
     ${FIRST}
     ${AFTER}
     ${namespaceOf('key')}
-    ${CONSISTENCY} = LINEARIZABLE
+    ${CONSISTENCY}
     ${MIN_REVISION}
   ): EntryConnection
   "Lists the namespaces that contain at least one key."
   namespaces(
-    ${CONSISTENCY} = LINEARIZABLE
+    ${CONSISTENCY}
     ${MIN_REVISION}
   ): [Namespace!]
 }

@@ -15,7 +15,10 @@ function breakingChanges(release: string, source: string): readonly string[] {
   const file = join(TESTDATA, `release-${release}/schema.graphql`);
   const [released, present] = [buildSchema(readFileSync(file, 'utf8')), buildSchema(source)];
   const defaults = findDangerousChanges(released, present).filter(
-    ({ type }) => type === DangerousChangeType.ARG_DEFAULT_VALUE_CHANGE,
+    // An absent `consistency` still means LINEARIZABLE. Only an edge tells the two apart.
+    ({ type, description }) =>
+      type === DangerousChangeType.ARG_DEFAULT_VALUE_CHANGE &&
+      !description.endsWith(' arg consistency defaultValue was removed.'),
   );
   return [...findBreakingChanges(released, present), ...defaults].map(
     ({ description }) => description,

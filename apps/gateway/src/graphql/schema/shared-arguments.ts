@@ -5,7 +5,7 @@ export function namespaceOf(subject: string): string {
 }
 
 export const CONSISTENCY = `
-  "The consistency level of the read. Default: LINEARIZABLE."
+  "The consistency level of the read. Default: LINEARIZABLE, except at an edge, which answers from its copy."
   consistency: Consistency`;
 
 export const MIN_REVISION = `

@@ -63,6 +63,8 @@ type Subscription {
     If true, the subscription only keeps \`lease\` alive, and watches no keys. Default: false.
     """
     leaseOnly: Boolean
+    "With EVENTUAL, a standby or a demoted region serves the watch from its copy. By default it refuses the watch."
+    consistency: Consistency
   ): Change
 }
 

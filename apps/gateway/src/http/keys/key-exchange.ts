@@ -202,7 +202,7 @@ export class HotExchange implements KeyExchange {
     return this.field('kv-retry-age');
   }
 
-  setHeader(name: string, value: number): void {
+  setHeader(name: string, value: number | string): void {
     this.#request.extraHeaderLines += `${name}: ${value}\r\n`;
   }
 

@@ -54,7 +54,7 @@ const DOCS_BY_NAME: Readonly<Record<string, ParameterDoc>> = {
   },
   consistency: {
     description:
-      'The consistency level of the read. `session` requires `min_revision`, and reads at that revision or later. Default: `linearizable`.',
+      'The consistency level of the read. `session` requires `min_revision`, and reads at that revision or later. Default: `linearizable`, except at an edge, which answers from its copy. A standby answers only `eventual`.',
     schema: {
       type: 'string',
       enum: ['linearizable', 'lease', 'session', 'eventual'],

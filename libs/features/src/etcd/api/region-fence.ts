@@ -59,13 +59,14 @@ export function ifRegionIsCurrent<Result>(
   const { mirror } = regionOf(context);
   if (mirror === undefined || mirror.link.edge !== undefined) return read;
   const roleQuery = gateway.client.query({ kind: 'mirror' }, LINEARIZABLE, timeoutMs);
-  return Promise.all([read, roleQuery]).then(([result, answer]) => {
+  // The refusal below takes precedence over that of the read, because it speaks in etcd's terms.
+  return Promise.all([roleQuery, Promise.allSettled([read])]).then(([answer]) => {
     const state = orThrow(answer).result;
     const whyNotCurrent =
       mirror.follower.whyUnusable(state) ?? (state.role === 'standby' ? STANDBY : undefined);
     // Throws if there is a refusal.
     orThrow(refusalFor(whyNotCurrent));
-    return result;
+    return read;
   });
 }
 

@@ -48,7 +48,7 @@ export function liveQueryResolver(): LiveQueryResolver {
       resumeAt: undefined,
     };
     const { spec, readyAt } = await readIndexPage(
-      new QueryRun(client, { ...LINEARIZABLE, isFollowUp: true }, timeoutMs),
+      new QueryRun(client, { ...LINEARIZABLE, isFollowUp: true, isWithinWatch: true }, timeoutMs),
       query,
     );
     // Without an array a key has one term, so both directions can share their index.

@@ -7,7 +7,7 @@
 import type { WatchExpiryLimit } from '@kvstore/service';
 import type { MirrorState } from '@kvstore/state-machine';
 import type { ExpiryLimit } from '../../feed/api/index.ts';
-import type { RegionParts } from './region-worker.ts';
+import type { OpenMirror, RegionParts } from './region-worker.ts';
 
 const ALL_EXPIRIES = Infinity;
 const NOT_KNOWN_YET = undefined;
@@ -23,12 +23,7 @@ export function expiryLimitOfSinks({ mirror, failover }: RegionParts): ExpiryLim
     if (mirror === undefined) return ALL_EXPIRIES;
     if (state.role === 'demoted') return mirror.follower.copiedRevision(state);
     if (state.role !== 'primary') return ALL_EXPIRIES;
-    // With automatic failover, the role counts as confirmed while this gateway may serve (there is
-    // no `refusal`). Otherwise the store must have asked the other region recently.
-    const isRoleConfirmed = failover
-      ? failover.refusal === undefined
-      : mirror.follower.monitor.isRoleConfirmed(state);
-    return isRoleConfirmed ? ALL_EXPIRIES : NOT_KNOWN_YET;
+    return limitAtPrimary(mirror, failover, state);
   };
 }
 
@@ -36,24 +31,37 @@ export function expiryLimitOfSinks({ mirror, failover }: RegionParts): ExpiryLim
  * Returns a function that gives the limit for watches. That function uses the store's role as it
  * was read within the last second.
  *
- * Returns undefined instead of a function in the three cases in which watches need no limit:
+ * Returns undefined instead of a function in the two cases in which watches need no limit:
  *   - There is no other region.
  *   - This store is an edge, which mirrors one prefix.
- *   - Failover is automatic, and so closes the watches of a replaced primary.
  */
 export function expiryLimitOfWatches({
   mirror,
   failover,
 }: RegionParts): WatchExpiryLimit | undefined {
-  if (mirror === undefined || mirror.link.edge !== undefined || failover !== undefined)
-    return undefined;
+  if (mirror === undefined || mirror.link.edge !== undefined) return undefined;
   return () => {
-    const { state, monitor } = mirror.follower;
+    const { state } = mirror.follower;
     if (state === undefined) return NOT_KNOWN_YET;
     if (state.role === 'demoted') return limitAfterDemotion(state);
     if (state.role !== 'primary') return ALL_EXPIRIES;
-    return monitor.isRoleConfirmed(state) ? ALL_EXPIRIES : NOT_KNOWN_YET;
+    return limitAtPrimary(mirror, failover, state);
   };
+}
+
+/**
+ * With automatic failover, the role counts as confirmed while this gateway may serve (there is no
+ * `refusal`). Otherwise the store must have asked the other region recently.
+ */
+function limitAtPrimary(
+  { follower }: OpenMirror,
+  failover: RegionParts['failover'],
+  state: MirrorState,
+): number | undefined {
+  const isRoleConfirmed = failover
+    ? failover.refusal === undefined
+    : follower.monitor.isRoleConfirmed(state);
+  return isRoleConfirmed ? ALL_EXPIRIES : NOT_KNOWN_YET;
 }
 
 /**

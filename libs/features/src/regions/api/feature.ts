@@ -4,12 +4,14 @@
  * does the replication. The hooks of `open` adapt ordinary requests to it.
  */
 import type { ApiFeature, ApiHooks } from '@kvstore/service';
+import { markMirrorAnswer, withActiveMark } from './consistency-header.ts';
 import { expiryLimitOfWatches } from './expiry-limit.ts';
 import { failoverStatus } from './failover-status.ts';
-import { gateFirstWrites } from './first-write-gate.ts';
 import { activeHandlers, withRetryCheck, mirrorHandlers } from './handlers.ts';
+import { PeerlessRegion } from './peerless-region.ts';
 import { regionStatus } from './region-status.ts';
 import { RegionWorker } from './region-worker.ts';
+import { RoleGate } from './role-gate.ts';
 
 export const regionsApi = {
   handlers: { ...mirrorHandlers, ...activeHandlers, FailoverStatus: failoverStatus },
@@ -30,24 +32,26 @@ export const regionsApi = {
   readStatus: regionStatus,
   open({ workers, client }): ApiHooks {
     const region = workers.find(RegionWorker);
-    if (region === undefined) return {};
+    if (region === undefined) return { callersClient: workers.find(PeerlessRegion) };
     const { mirror, failover } = region;
-    const checkPeer = (timeoutMs: number) =>
-      mirror.follower.monitor.checkBeforeFirstWrite(timeoutMs);
+    // Two regions must not both act as primary. With a failover witness, `failover.client` sees to
+    // that. Without one, a gateway that has started asks the other region first.
+    const checkPeer = (timeoutMs: number) => mirror.follower.monitor.checkAfterStart(timeoutMs);
     return {
-      // Two regions must not both act as primary. With a failover witness, `failover.client` sees
-      // to that. Without one, a new store's writes wait until it has checked with the other region.
-      callersClient: failover?.client ?? gateFirstWrites(client, checkPeer),
+      callersClient: new RoleGate(failover?.client ?? client, {
+        polledState: () => mirror.follower.state,
+        isReplaced: (state) =>
+          failover === undefined && mirror.follower.monitor.copiedBySuccessor(state) !== undefined,
+        checkPeer: failover === undefined ? checkPeer : undefined,
+      }),
       // This hook names the stores that exchange keys with this one.
       relatives: mirror.follower,
       // A former primary must not report expiries, because the new one may have extended the TTLs.
       watchExpiryLimit: expiryLimitOfWatches(region),
       // Rejects the retry of a write that the former primary may have applied already.
-      wrapHandler: withRetryCheck,
-      // A mirror's responses say how many seconds ago it was last known to be caught up.
+      wrapHandler: (name, handler) => withActiveMark(withRetryCheck(name, handler)),
       wrapEndpoint: (endpoint) => (call) => {
-        const { ageMs } = mirror.follower;
-        if (ageMs !== undefined) call.setHeader?.('kv-mirror-age', Math.ceil(ageMs / 1_000));
+        markMirrorAnswer(call, mirror);
         return endpoint(call);
       },
     };

@@ -52,7 +52,9 @@ import { differingSettings, type Setting } from '../worker/mirror/uncopied.ts';
 import { PageReservation } from '../worker/source/page-room.ts';
 import { readPage } from '../worker/source/read-page.ts';
 import { planForced, planSwitch, undeliverableSinks } from '../worker/switch/plan.ts';
+import { stopSource } from '../worker/switch/stop-source.ts';
 import { switchOver } from '../worker/switch/switch-over.ts';
+import { PeerlessRegion } from './peerless-region.ts';
 import { regionOf } from './region-worker.ts';
 
 export const status: Handler<'MirrorStatus'> = async (_request, context) => {
@@ -80,7 +82,7 @@ export const followPeer: Handler<'MirrorFollow'> = async (
 
 /**
  * Makes this store the primary. By default, this is a switchover that is coordinated with the peer.
- * With `force`, the store is promoted without the peer. A dry run only returns the plan for either
+ * With `force`, the store is promoted whatever the peer does. A dry run only returns the plan for either
  * case.
  */
 export const promoteStore: Handler<'MirrorPromote'> = async (request, context) => {
@@ -104,6 +106,9 @@ export const promoteStore: Handler<'MirrorPromote'> = async (request, context) =
     return mirrorReply(state, context, await plan);
   }
   if (force) {
+    // With a witness, the old primary's lease ends before this region serves.
+    const peer = failover === undefined ? regionOf(context).mirror?.link.peer : undefined;
+    if (peer !== undefined) await stopSource(gateway.client, peer, timeoutMs);
     const how = { kind: incomplete ? 'incomplete' : 'forced' } as const;
     return promotionReply(await promote(gateway.client, how, timeoutMs), context);
   }
@@ -129,6 +134,7 @@ export const demoteStore: Handler<'MirrorDemote'> = async (
       conditionFailed('wrong-peer', `Nothing was changed: this is the cluster ${cluster}.`),
     );
   }
+  context.featureState.find(PeerlessRegion)?.gateReads();
   return newRoleReply(await demote(gateway.client, timeoutMs), context);
 };
 

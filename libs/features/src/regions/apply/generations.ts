@@ -4,3 +4,7 @@
  * example, the standby of a primary at revision 5,000 begins at 2^44.
  */
 export const REVISIONS_APART = 2 ** 44;
+
+export function generationOf(revision: number): number {
+  return Math.floor(revision / REVISIONS_APART);
+}

@@ -460,6 +460,8 @@ export interface WatchRequest {
    * order. Default: false.
    */
   readonly reverse: boolean;
+  /** With EVENTUAL, a standby or a demoted region serves the watch from its copy. By default it refuses the watch. */
+  readonly consistency: Consistency;
 }
 
 export interface Change {
@@ -1814,8 +1816,8 @@ export interface MirrorFollowResponse {
 
 export interface MirrorPromoteRequest {
   /**
-   * If true, promotes without contacting the source store. Use it when the source is lost; its last writes may be
-   * missing.
+   * If true, promotes even if the source store is lost, whose last writes may then be missing. A source that
+   * answers is demoted first.
    */
   readonly force: boolean;
   /** If true, a forced promotion is allowed even during an unfinished full copy of the keys. Requires `force`. */
@@ -1991,6 +1993,8 @@ export interface ActiveListResponse {
 
 export interface ActiveRemoveRequest {
   readonly namespace: string;
+  /** If true, writes that the other region has not acknowledged are never sent. Default: false. */
+  readonly discard: boolean;
 }
 
 export interface ActiveRemoveResponse {

@@ -260,6 +260,7 @@ const WatchRequest = message('WatchRequest', [
   ['lease_only', 15, 'bool', 'one'],
   ['limit', 16, 'uint32', 'optional'],
   ['reverse', 17, 'bool', 'one'],
+  ['consistency', 18, Consistency, 'one'],
 ]);
 const Change = message('Change', [
   ['type', 1, 'text', 'one'],
@@ -1070,6 +1071,7 @@ const ActiveListResponse = message('ActiveListResponse', [
 ]);
 const ActiveRemoveRequest = message('ActiveRemoveRequest', [
   ['namespace', 1, 'text', 'required'],
+  ['discard', 2, 'bool', 'one'],
 ]);
 const ActiveRemoveResponse = message('ActiveRemoveResponse', [
   ['existed', 1, 'bool', 'one'],
@@ -2210,7 +2212,7 @@ export const operations = {
     request: MirrorFollowRequest,
     reply: MirrorFollowResponse,
   } as Operation<messages.MirrorFollowRequest, messages.MirrorFollowResponse>,
-  /** Makes a primary refuse writes with NOT_PRIMARY. It still serves reads, and still replicates to its standby. */
+  /** Makes a primary refuse writes and default reads with NOT_PRIMARY. It still replicates to its standby. */
   MirrorDemote: {
     name: 'MirrorDemote',
     path: '/kvstore.v1.KVStore/MirrorDemote',
@@ -2265,8 +2267,8 @@ export const operations = {
     reply: ActiveListResponse,
   } as Operation<messages.ActiveListRequest, messages.ActiveListResponse>,
   /**
-   * Turns off active-active replication of a namespace. Its keys are kept, and writes not yet replicated are not sent.
-   * Succeeds even if the namespace is not active-active.
+   * Turns off active-active replication of a namespace. Its keys are kept. Waits until the other region has all
+   * writes of this one, and fails with CONDITION_FAILED if it does not get them. Succeeds even if the namespace is not active-active.
    */
   ActiveRemove: {
     name: 'ActiveRemove',

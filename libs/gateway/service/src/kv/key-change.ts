@@ -1,5 +1,5 @@
 /** Waits for a change of one key. */
-import type { KvCluster, Watch } from '@kvstore/cluster-client';
+import type { Consistency, KvCluster, Watch } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import type { Change } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
@@ -8,6 +8,7 @@ import type { Waits } from '../waits.ts';
 interface WatchedKey {
   readonly namespace: string;
   readonly key: Uint8Array;
+  readonly consistency?: Consistency;
 }
 
 type WaitResult = 'changed' | 'late' | 'stopping' | Failure;
@@ -21,7 +22,7 @@ export const isRemoval = ({ record }: Change): boolean => record.kind === 'tombs
 export function keyChange(
   client: KvCluster,
   waits: Waits,
-  { namespace, key }: WatchedKey,
+  { namespace, key, consistency }: WatchedKey,
   after: Revision,
   timeoutMs: number,
   matches: (change: Change) => boolean = () => true,
@@ -37,7 +38,7 @@ export function keyChange(
     const cancelOnStop = waits.onStop(() => settle('stopping'));
     const range = { kind: 'key' as const, namespace, key };
     const watch: Watch = client.watch(
-      { range, after, timeoutMs },
+      { range, after, timeoutMs, consistency },
       {
         open: () => undefined,
         deliver: ({ changes }) => {

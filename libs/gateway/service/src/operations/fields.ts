@@ -86,15 +86,16 @@ export function consistencyOf(
 ): Consistency {
   switch (name) {
     case 'CONSISTENCY_UNSPECIFIED':
-    case 'LINEARIZABLE':
       return { kind: 'linearizable' };
+    case 'LINEARIZABLE':
+      return { kind: 'linearizable', isRequested: true };
     case 'LEASE':
       return { kind: 'lease' };
     case 'EVENTUAL':
       return { kind: 'eventual' };
     case 'SESSION':
       if (minRevision === undefined) return refuseField('consistency SESSION needs min_revision');
-      return { kind: 'session', minRevision };
+      return { kind: 'session', minRevision, isRequested: true };
   }
 }
 

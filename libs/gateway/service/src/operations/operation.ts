@@ -51,11 +51,13 @@ export interface Call extends RequestFacts, Recipient {
    */
   holdUntilSent?(memory: AnswerMemory): void;
   /**
-   * Adds a header field to the answer, if the protocol supports headers. The value is a number, so
-   * it needs no escaping.
+   * Adds a header field to the answer, or a trailer in gRPC. The value needs no escaping. Each name
+   * is set at most once.
    */
-  setHeader?(name: `kv-${string}`, value: number): void;
+  setHeader?(name: `kv-${string}`, value: HeaderValue): void;
 }
+
+export type HeaderValue = number | 'eventual' | 'regional';
 
 /** The value of a put is either a single buffer or a stream of parts. */
 export type PutInput = PutRequest | (PutAttributes & { readonly value: IncomingValue });

@@ -1,11 +1,11 @@
 /** Validates a `Watch` request and converts it to a `WatchTarget`. Throws `FailureException`. */
 import type { StreamRequestOf } from '@kvstore/api';
-import type { KvCluster, WatchRange } from '@kvstore/cluster-client';
+import type { Consistency, KvCluster, WatchRange } from '@kvstore/cluster-client';
 import { Limits, orThrow, refuse } from '@kvstore/contract';
 import { isCount, type Revision } from '@kvstore/std';
 import { checkKey } from '../kv/kv-input.ts';
 import { leaseIdOf } from '../operations/coordination/leases.ts';
-import { bytesOf, validatedNamespace, refuseField } from '../operations/fields.ts';
+import { bytesOf, consistencyOf, validatedNamespace, refuseField } from '../operations/fields.ts';
 import type { StoreIdentity } from '../status/store-identity.ts';
 import type { RetainedOperation } from './watch-share.ts';
 
@@ -67,6 +67,8 @@ export interface WatchTarget {
    * does not notice when the store is replaced.
    */
   readonly store?: Pick<StoreIdentity, 'id'>;
+  /** With `eventual`, a region that is not the primary serves the watch too. */
+  readonly consistency?: Consistency;
   /** Whether each event includes the entry as it was before the change. */
   readonly previous: boolean;
   readonly progressMs: number;
@@ -88,6 +90,8 @@ export function watchTargetOf(request: WatchCall): WatchTarget {
   if (isTooFrequent || progressMs > PROGRESS_MS_MAX) {
     refuseField(`progress_ms must be between ${PROGRESS_MS_MIN} and ${PROGRESS_MS_MAX}`);
   }
+  if (request.consistency === 'SESSION')
+    refuse('A watch has no consistency SESSION: use from_revision to begin after a revision.');
   const { lease } = request;
   const range = request.lease_only ? leaseOnlyRange(request) : rangeOf(request);
   return {
@@ -100,6 +104,7 @@ export function watchTargetOf(request: WatchCall): WatchTarget {
     // missed a change.
     after: request.lease_only ? undefined : (after as Revision | undefined),
     afterStore: request.from_store,
+    consistency: consistencyOf(request.consistency, undefined),
     previous,
     current,
     progressMs: progressMs || PROGRESS_MS_DEFAULT,

@@ -265,7 +265,8 @@ export class Watching implements WatchSink {
     // With `waitsForStore`, the start waits through an outage instead of failing. A watch that is
     // already open always waits.
     const waitsForStore = this.#target.waitsForStore === true || this.#hasOpenedOutput;
-    const request = { range, after, timeoutMs, waitsForStore };
+    const { consistency } = this.#target;
+    const request = { range, after, timeoutMs, waitsForStore, consistency };
     if (this.#target.leaseOnly === true) return client.watch(request, this.#leaseOnlySink());
     const chargePage = () => this.#chargePage();
     const onError = (error: unknown): void => this.#endWithError(error);

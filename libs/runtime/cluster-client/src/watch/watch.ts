@@ -4,6 +4,7 @@
  */
 import type { Failure } from '@kvstore/contract';
 import type { Revision } from '@kvstore/std';
+import type { Consistency } from '../kv-cluster.ts';
 import type { WatchRange } from './watch-range.ts';
 import type { WatchedRevision } from './watched-revision.ts';
 
@@ -34,6 +35,8 @@ export interface WatchRequest {
   readonly timeoutMs: number;
   /** If true, the watch keeps trying to open during an outage, and `timeoutMs` limits each attempt. */
   readonly waitsForStore?: boolean;
+  /** With `eventual`, a region that is not the primary serves the watch too. */
+  readonly consistency?: Consistency | undefined;
   /** True if this watch replaces one of the same request, which has reached `after`. */
   readonly isWithinWatch?: boolean;
 }

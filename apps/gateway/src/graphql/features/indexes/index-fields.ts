@@ -44,7 +44,7 @@ extend type Query {
     reverse: Boolean
     ${namespaceOf('index')}
     ${REVISION}
-    ${CONSISTENCY} = LINEARIZABLE
+    ${CONSISTENCY}
     ${MIN_REVISION}
   ): IndexPage
   """
@@ -62,7 +62,7 @@ extend type Query {
     eq: [String!]!
     ${INDEX_PREFIX}
     ${namespaceOf('index')}
-    ${CONSISTENCY} = LINEARIZABLE
+    ${CONSISTENCY}
     ${MIN_REVISION}
   ): Entry
 }

@@ -25,6 +25,7 @@ import { decisionOf, toFlatTransaction } from './flat-txn.ts';
 import { checkReadable, historyOf } from './history.ts';
 import { checkRange, readRange } from './range.ts';
 import { decideReadOnlyTxn, isSerializable } from './read-only-txn.ts';
+import { markActiveAnswer } from '../../../regions/api/index.ts';
 import { type Delivery, RequestReader } from './reads.ts';
 import { TxnResponseBuilder } from './txn-answer.ts';
 import { commandOf, clampToSafeInteger } from './txn-command.ts';
@@ -43,6 +44,7 @@ export class KvService {
   }
 
   range(request: m.RangeRequest, context: OperationContext): Promise<m.RangeResponse> {
+    markActiveAnswer(context, this.#keyspace.namespace);
     const response = this.#range(request, context);
     // In etcd, a serializable read accepts stale data. For any other read, `ifRegionIsCurrent`
     // fails in a region whose data may be stale, such as a standby.
@@ -98,6 +100,7 @@ export class KvService {
   }
 
   async txn(request: m.TxnRequest, context: OperationContext): Promise<m.TxnResponse> {
+    markActiveAnswer(context, this.#keyspace.namespace);
     // `root` is the Txn in the state machine's form: its comparisons and both branches, which may
     // nest further Txns.
     const { root: rootBranch, isWrite } = commandOf(request);

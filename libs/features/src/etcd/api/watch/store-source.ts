@@ -39,7 +39,9 @@ export function storeSource(
     watch(range, after, output) {
       // `previous` is off, because the stream fetches previous entries itself, through
       // `readPrevious`.
-      const target = { range, after, previous: false, progressMs: PROGRESS_MS };
+      // `regionFence` decides in which regions the streams of this port stay open.
+      const consistency = { kind: 'eventual' } as const;
+      const target = { range, after, consistency, previous: false, progressMs: PROGRESS_MS };
       // The callback describes the watch for the audit log. In etcd's notation, an end of one zero
       // byte means no upper bound.
       return watches.watchInEtcdStream(context, target, output, () => {

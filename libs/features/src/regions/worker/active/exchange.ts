@@ -104,6 +104,11 @@ export class Exchange {
     );
   }
 
+  /** Whether the namespace was active-active at the last `poll`. */
+  has(namespace: string): boolean {
+    return this.#observed.some(({ state }) => state.namespace === namespace);
+  }
+
   /** The id of each namespace's peer region. */
   get peers(): readonly string[] {
     return this.#observed.map(({ state }) => state.peer);

@@ -81,6 +81,14 @@ export const TRAPS = {
     world.stores[0].isWritable = true;
     faultsOf(world, dice).restart();
   },
+  /** The successor need not wait for the leases of the demoted region, whose gateway has stalled. */
+  'a gateway stalls during a planned switch'(world: World, dice: Dice): void {
+    const { pause, switchOver } = faultsOf(world, dice);
+    const stalled = dice.pick(world.gateways.filter(({ site }) => site === 0));
+    stalled.pausedUntilMs = world.nowMs + dice.below(28_000);
+    if (dice.oneIn(4)) pause();
+    switchOver();
+  },
   'the standby finds another lock'(world: World): void {
     world.cut(0, 1);
     for (const gateway of world.gateways) gateway.witness = 1;

@@ -7,58 +7,28 @@
  * Invariant: writes, and reads of the current state, are sent and acknowledged only while the
  * gateway holds a lease. A watch is closed within one round after the lease expires. Requests about
  * this cluster itself, such as for its status or its definitions, are always served, and so are
- * reads that may be stale: `eventual` reads, reads at a revision, and the change feed.
+ * reads that may be stale: `eventual` reads and watches, reads at a revision, and the change feed.
  */
 import type { KvCluster, Watch, WatchRequest, WatchSink } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';
-import type { DefinitionKinds, Query } from '@kvstore/state-machine';
-
-const UNFENCED_QUERY_KINDS: ReadonlySet<Query['kind']> = new Set([
-  'access',
-  'active',
-  'changes',
-  'chunk',
-  'definitions',
-  'mirror',
-  'retention',
-] as const);
+import { ClientDecorator } from '../../api/client-decorator.ts';
+import { acceptsCopy, isLocalQuery, revisionOfQuery } from '../../api/read-rules.ts';
 
 const LEASE_LOST_DURING_WRITE = failure(
   'COMMIT_UNKNOWN',
   'This region may have been replaced while the write was in progress. The write may or may not have reached the new primary.',
 );
 
-export class FencedClient implements KvCluster {
-  readonly admin: KvCluster['admin'];
+export class FencedClient extends ClientDecorator implements KvCluster {
   readonly #client: KvCluster;
   readonly #refusal: () => Failure | undefined;
   readonly #endWatchCallbacks = new Set<(why: Failure) => void>();
 
   /** `refusal` returns undefined while the gateway holds a lease. */
   constructor(client: KvCluster, refusal: () => Failure | undefined) {
+    super(client);
     this.#client = client;
     this.#refusal = refusal;
-    this.admin = client.admin;
-  }
-
-  get notReadyReason(): string | undefined {
-    return this.#client.notReadyReason;
-  }
-
-  get definitionKinds(): DefinitionKinds {
-    return this.#client.definitionKinds;
-  }
-
-  get featureLevel(): number {
-    return this.#client.featureLevel;
-  }
-
-  get logTimeMs(): number {
-    return this.#client.logTimeMs;
-  }
-
-  get upgradePending(): readonly string[] {
-    return this.#client.upgradePending;
   }
 
   readonly write: KvCluster['write'] = async (request, timeoutMs, allowedBy) => {
@@ -75,15 +45,14 @@ export class FencedClient implements KvCluster {
 
   readonly get: KvCluster['get'] = (request, timeoutMs) => {
     const read = () => this.#client.get(request, timeoutMs);
-    const mayBeStale = request.consistency.kind === 'eventual' || request.atRevision !== undefined;
+    const mayBeStale = acceptsCopy(request) || request.atRevision !== undefined;
     return mayBeStale ? read() : this.#fenced(read);
   };
 
   readonly query: KvCluster['query'] = (query, options, timeoutMs) => {
     const read = () => this.#client.query(query, options, timeoutMs);
-    const isHistorical = 'at' in query && query.at !== undefined;
-    const mayBeStale = options.consistency.kind === 'eventual' || isHistorical;
-    return mayBeStale || UNFENCED_QUERY_KINDS.has(query.kind) ? read() : this.#fenced(read);
+    const mayBeStale = acceptsCopy(options) || revisionOfQuery(query) !== undefined;
+    return mayBeStale || isLocalQuery(query) ? read() : this.#fenced(read);
   };
 
   /**
@@ -93,6 +62,7 @@ export class FencedClient implements KvCluster {
    *   - The gateway has no lease: `endWithoutLease` closes the watch, and notifies the sink.
    */
   watch(request: WatchRequest, sink: WatchSink): Watch {
+    if (request.consistency?.kind === 'eventual') return this.#client.watch(request, sink);
     const refusal = this.#refusal();
     let watch: Watch | undefined;
     const close = (): void => {

@@ -17,9 +17,10 @@ import {
 import { type Failure, isFailure } from '@kvstore/contract';
 import type { DefinitionId } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
+import { generationOf } from '../../apply/generations.ts';
 import { FAILOVER_KIND } from '../../apply/local-kinds.ts';
 import { ageMsOf, isClaimed } from '../mirror/document.ts';
-import { advanceGeneration, demote, generationOf, isIncomplete, promote } from '../mirror/roles.ts';
+import { advanceGeneration, demote, isIncomplete, promote } from '../mirror/roles.ts';
 import { INITIAL_FAILOVER_STATE, type FailoverState, type Region } from './facts.ts';
 
 type Client = DefinitionsClient & Pick<KvCluster, 'logTimeMs'>;

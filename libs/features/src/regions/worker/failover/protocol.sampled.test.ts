@@ -1,4 +1,4 @@
-/** The protocol in the simulation: the regions never overlap, one serves again, and seeded bugs are caught. */
+/** The protocol in the simulation: the regions never overlap, default reads are linearizable, one region serves again, and seeded bugs are caught. */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { amount, Dice, forSeeds, longTest } from '@kvstore/testing';
@@ -26,6 +26,7 @@ test('regions never overlap, and one serves when the faults end', async () => {
   await forSeeds(seeds, (dice) => {
     const world = new World(dice, Protocol);
     if (runFaults(world, dice)) expect(serving(world)).toHaveLength(1);
+    expect(world.answeredReads).toBeGreaterThan(0);
     if (world.acks.size >= 2) primaries.two++;
     if (world.acks.size >= 3) primaries.three++;
   });
@@ -34,8 +35,9 @@ test('regions never overlap, and one serves when the faults end', async () => {
   expect(primaries.three).toBeGreaterThanOrEqual(Math.floor(seeds / 20));
 }, 170_000);
 
-function runTrap(dice: Dice, protocol: typeof Protocol): void {
+function runTrap(dice: Dice, protocol: typeof Protocol, readChecks?: World['readChecks']): void {
   const world = new World(dice, protocol);
+  if (readChecks !== undefined) world.readChecks = readChecks;
   world.run(15_000);
   dice.pick(Object.values(TRAPS))(world, dice);
   world.run(140_000);
@@ -45,6 +47,14 @@ test(
   'regions do not overlap in the histories that catch the seeded bugs',
   () => forSeeds(amount(40, 1_000), (dice) => runTrap(dice, Protocol)),
   170_000,
+);
+
+test.each([
+  ['only the lease', { lease: true, role: false }],
+  ['only the role', { lease: false, role: true }],
+  ['nothing', { lease: false, role: false }],
+])('the simulation catches a stale read if a gateway checks %s', (_title, checks) =>
+  expect(forSeeds(3_000, (dice) => runTrap(dice, Protocol, checks))).rejects.toThrow('stale read'),
 );
 
 // The bits are the cut links: primary–standby, primary–witness, standby–witness.
@@ -242,7 +252,7 @@ longTest().each([
       Protocol: typeof Protocol;
     };
     await expect(forSeeds(3_000, (dice) => runTrap(dice, mutant.Protocol))).rejects.toThrow(
-      'overlap',
+      /overlap|stale read/,
     );
   },
   170_000,

@@ -1,6 +1,7 @@
 /**
  * Two regions with two gateways each and a witness, in virtual time. The gateways run the real protocol,
- * and a client writes at each of them all the time. `run` throws if the regions overlap.
+ * and a client writes and reads at each of them all the time. `run` throws if the regions overlap, or
+ * if a default read is not linearizable.
  *
  * The model: messages are delayed or lost, also after their sender has given up. Clocks differ in
  * rate by up to 10 %. A wall clock jumps, or a monotonic clock stands still during a pause, but not
@@ -8,6 +9,7 @@
  */
 import type { Clock } from '@kvstore/std';
 import type { Dice } from '@kvstore/testing';
+import { isAnswerOfPrimary, type SeenRole } from '../../api/read-rules.ts';
 import {
   INITIAL_FAILOVER_STATE,
   type FailoverState,
@@ -22,12 +24,23 @@ const TIMES = { promiseMs: 30_000, waitMs: 40_000 };
 const ROUND_MS = 1_000;
 const TIMEOUT_MS = 3_000;
 const WRITE_MS = 1_000;
+const READ_MS = 1_000;
 const PROBE_MS = 3_000;
 const COPY_MS = 1_000;
 /** The silence after which a request for a page fails. */
 const PAGE_SILENCE_MS = 5_000;
 
 export type Site = 0 | 1 | 'witness';
+
+/** A state of the data. Every state of a later generation is newer, though it may lack lost writes. */
+interface Position {
+  readonly generation: number;
+  readonly revision: number;
+}
+
+function isOlder(a: Position, b: Position): boolean {
+  return a.generation === b.generation ? a.revision < b.revision : a.generation < b.generation;
+}
 
 /** The replicated store of a region. */
 export class Store {
@@ -62,6 +75,18 @@ export class Store {
     this.role = role;
   }
 
+  /** What a read of the keys shows. A standby has a state of its source's generation. */
+  position(source: Store): Position {
+    const isCopy = this.role === 'standby' || this.role === 'copying';
+    return isCopy
+      ? { generation: source.generation, revision: this.copiedRevision }
+      : { generation: this.generation, revision: this.revision };
+  }
+
+  seenRole(): SeenRole {
+    return { isPrimary: this.role === 'primary', turn: this.turn, generation: this.generation };
+  }
+
   read({ writeProblem }: Gateway, nowMs: number): Region {
     const { cluster, source, generation, role, turn, state, version, revision, copiedRevision } =
       this;
@@ -89,6 +114,8 @@ export class Gateway implements Clock {
   times = TIMES;
   copyLimitMs = Infinity;
   writeProblem: string | undefined;
+  /** The role that the last read has found, if that was a primary. */
+  lastPrimary: SeenRole | undefined;
   pausedUntilMs = 0;
   wallOffsetMs = 0;
   /** The time that the gateway's monotonic clock has missed. */
@@ -128,6 +155,11 @@ export class World {
   pageRevisionsMax = Infinity;
   /** The times of the first and last acknowledged write, by generation. */
   readonly acks = new Map<number, { readonly firstMs: number; lastMs: number }>();
+  /** What a gateway checks before it answers a default read. */
+  readChecks = { lease: true, role: true };
+  answeredReads = 0;
+  /** The newest state that a client has been told of, by a write or a read. */
+  #newestSeen: Position = { generation: 0, revision: 0 };
   readonly #dice: Dice;
   readonly #Protocol: typeof Protocol;
   /** Pending events, sorted by time with the latest first. */
@@ -145,6 +177,7 @@ export class World {
     for (const gateway of this.gateways) {
       this.restart(gateway);
       this.#write(gateway);
+      this.#read(gateway);
       this.#probe(gateway);
     }
     this.#copy(0, 1);
@@ -179,6 +212,7 @@ export class World {
       () => `id-${this.#ids++}`,
     );
     gateway.protocol = protocol;
+    gateway.lastPrimary = undefined;
     const step = (steps: Steps, result?: unknown): void => {
       if (gateway.protocol !== protocol) return;
       const next = steps.next(result);
@@ -362,9 +396,63 @@ export class World {
           store.acknowledgedRevision = Math.max(store.acknowledgedRevision, revision);
           const isPrimary = store === this.stores[gateway.site] && store.role === 'primary';
           this.#acknowledge(generation, isPrimary ? this.nowMs : sentMs);
+          this.#show({ generation, revision });
         },
       );
     });
+  }
+
+  /** A default read, as `RoleGate` and `FencedClient` check it. The keys and the role are read apart. */
+  #read(gateway: Gateway): void {
+    this.after(1 + this.#dice.below(2 * READ_MS), () => this.#read(gateway));
+    if (gateway.pausedUntilMs > this.nowMs && !this.#dice.oneIn(10)) return;
+    const seenBefore = this.#newestSeen;
+    this.#at(gateway, 0, () => {
+      const { protocol, lastPrimary: before } = gateway;
+      const isLeased = () =>
+        gateway.protocol === protocol && (protocol.isServing || !this.readChecks.lease);
+      if (!isLeased()) return;
+      let during: SeenRole | undefined;
+      let keys: { readonly shown: Position; readonly generation: number } | undefined;
+      const answerIfComplete = (): void => {
+        if (during === undefined || keys === undefined || !isLeased()) return;
+        gateway.lastPrimary = during.isPrimary ? during : undefined;
+        const isCurrent =
+          before !== undefined && isAnswerOfPrimary(before, during, keys.generation);
+        if (isCurrent || !this.readChecks.role) this.#answerRead(keys.shown, seenBefore);
+      };
+      const other = () => this.stores[1 - gateway.site] as Store;
+      this.#atStore(
+        gateway,
+        (store) => store.seenRole(),
+        (role) => {
+          during = role;
+          answerIfComplete();
+        },
+      );
+      this.#atStore(
+        gateway,
+        (store) => ({ shown: store.position(other()), generation: store.generation }),
+        (read) => {
+          keys = read;
+          answerIfComplete();
+        },
+      );
+    });
+  }
+
+  /** Throws if the read shows an older state than some client knew when the read was sent. */
+  #answerRead(shown: Position, seenBefore: Position): void {
+    if (isOlder(shown, seenBefore)) {
+      const [older, newer] = [shown, seenBefore].map((each) => JSON.stringify(each));
+      throw new Error(`stale read at ${this.nowMs} ms: it shows ${older} after ${newer}`);
+    }
+    this.answeredReads++;
+    this.#show(shown);
+  }
+
+  #show(position: Position): void {
+    if (isOlder(this.#newestSeen, position)) this.#newestSeen = position;
   }
 
   /**

@@ -13,7 +13,7 @@ import { orThrow } from '@kvstore/contract';
 import type { MirrorState } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
 import { REGION_PEER } from '../../apply/local-kinds.ts';
-import { generationOf } from './roles.ts';
+import { generationOf } from '../../apply/generations.ts';
 import { type MirrorClient, ORIGIN, TIMEOUT_MS } from './store.ts';
 
 interface Stored {

@@ -7,7 +7,7 @@
  * alarm while neither region follows the other, unless they are active-active. A store that is
  * already demoted keeps checking: it "yields" to a promoted peer by recording that promotion.
  *
- * One check (`#checkPeer`) has three triggers: the periodic `poll`, the first write to a new store,
+ * One check (`#checkPeer`) has three triggers: the periodic `poll`, the first request after a start,
  * and a status request while the peer may run an earlier release.
  *
  * `turn` is a counter that increases with every role change of a store. A "new store" has no keys,
@@ -20,11 +20,12 @@ import type { EventLog } from '@kvstore/lifecycle/logs';
 import { requireStoreId } from '@kvstore/service';
 import type { MirrorState } from '@kvstore/state-machine';
 import { manualPage } from '@kvstore/std';
+import { generationOf } from '../../apply/generations.ts';
 import { mirrorDocument } from './document.ts';
 import { readKnownPeer, rememberDemotion, rememberPeer } from './known-peer.ts';
 import type { MirrorLink } from './link.ts';
 import { isNewStore, findRecreatedRegion } from './replacement.ts';
-import { demote, generationOf, peerStatus } from './roles.ts';
+import { demote, peerStatus } from './roles.ts';
 import type { Status } from './status.ts';
 import { ask, catchFailure, type MirrorClient, TIMEOUT_MS } from './store.ts';
 import { runsEarlierRelease, mustYield } from './succession.ts';
@@ -54,7 +55,11 @@ const RECREATED_ALARMS = {
 } as const;
 const ROLES_UNKNOWN = failure(
   'UNAVAILABLE',
-  'Nothing was written: this gateway does not know the roles of the regions yet.',
+  'Nothing was changed: this gateway does not know the roles of the regions yet.',
+);
+const REPLACED = failure(
+  'NOT_PRIMARY',
+  'Nothing was changed: the other region has replaced this one as the primary.',
 );
 const ASK_PEER_MS = 2_000;
 /**
@@ -83,7 +88,7 @@ export class PeerMonitor {
   #alarm: { readonly turn: number; readonly text: string } | undefined;
   /** Set when this primary has to yield. It stays valid if the demotion cannot be stored. */
   #replacement: { readonly turn: number; readonly copiedRevision: number } | undefined;
-  #newStoreCheck: Promise<Failure | undefined> | undefined;
+  #startCheck: Promise<Failure | undefined> | undefined;
 
   constructor(parts: Parts, signal: AbortSignal, isActiveActive: () => boolean) {
     this.#isActiveActive = isActiveActive;
@@ -105,15 +110,15 @@ export class PeerMonitor {
   }
 
   /**
-   * Delays a write to a new store until the store has asked its peer, and has demoted itself if it
-   * has to. An unreachable peer counts as asked. Resolves with a failure if the check could not be
-   * completed in time, and otherwise with undefined.
+   * Delays a request to a primary until the store has asked its peer, and has demoted itself if it
+   * has to. An unreachable peer counts as asked, after `ASK_PEER_MS` for each address. Resolves
+   * with a failure if the check could not be completed in time, and otherwise with undefined.
    */
-  checkBeforeFirstWrite(timeoutMs: number): Promise<Failure | undefined> {
-    this.#newStoreCheck ??= catchFailure(() => this.#checkNewStore()).finally(
-      () => (this.#newStoreCheck = undefined),
+  checkAfterStart(timeoutMs: number): Promise<Failure | undefined> {
+    this.#startCheck ??= catchFailure(() => this.#confirmRole()).finally(
+      () => (this.#startCheck = undefined),
     );
-    return Promise.race([this.#newStoreCheck, delay(timeoutMs, ROLES_UNKNOWN, { ref: false })]);
+    return Promise.race([this.#startCheck, delay(timeoutMs, ROLES_UNKNOWN, { ref: false })]);
   }
 
   /**
@@ -158,17 +163,19 @@ export class PeerMonitor {
     return true;
   }
 
-  async #checkNewStore(): Promise<Failure | undefined> {
+  async #confirmRole(): Promise<Failure | undefined> {
     const { client, link } = this.#parts;
     // An edge only mirrors a key range of its source, and is not one of two paired regions.
     if (link.edge !== undefined) return undefined;
     // Each pass asks one address of the peer. One extra pass sees the result of the last check.
     for (let asked = 0; asked <= link.peer.addressCount; asked++) {
       const state = await ask(client, { kind: 'mirror' });
-      if (this.isRoleConfirmed(state) || !(await isNewStore(client, state))) return undefined;
+      if (state.role !== 'primary' || this.isRoleConfirmed(state)) return undefined;
       // A check may fail while it writes the demotion. The caller would mistake that failure for
       // the outcome of its own write, so it gets `ROLES_UNKNOWN` instead.
       const checkFailure = await this.#startOrJoinCheck(state);
+      if (this.copiedBySuccessor(state) !== undefined && checkFailure !== undefined)
+        return REPLACED;
       if (checkFailure !== undefined) return ROLES_UNKNOWN;
     }
     return ROLES_UNKNOWN;

@@ -23,7 +23,7 @@ import {
 } from '@kvstore/state-machine';
 import { encodeUtf8, revision } from '@kvstore/std';
 import { DEFINITION_KINDS } from '../../../apply.ts';
-import { REVISIONS_APART } from '../../apply/generations.ts';
+import { generationOf, REVISIONS_APART } from '../../apply/generations.ts';
 import type { MirrorLink } from './link.ts';
 import type { Peer } from './peer.ts';
 import type { Status } from './status.ts';
@@ -65,10 +65,6 @@ export const COPY_INCOMPLETE = conditionFailed(
  */
 export function isIncomplete({ role, copy, syncedAt }: MirrorState): boolean {
   return copy !== undefined || (role === 'standby' && syncedAt === 0);
-}
-
-export function generationOf(revisionNumber: number): number {
-  return Math.floor(revisionNumber / REVISIONS_APART);
 }
 
 export async function readMirrorState(

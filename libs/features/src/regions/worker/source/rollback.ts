@@ -24,7 +24,7 @@ import {
 } from '../../../feed/api/index.ts';
 import { isHoldName, SINK_KIND } from '../../../feed/apply/index.ts';
 import { REVISIONS_APART } from '../../apply/generations.ts';
-import { generationOf } from '../mirror/roles.ts';
+import { generationOf } from '../../apply/generations.ts';
 import { type MirrorClient, ORIGIN, TIMEOUT_MS } from '../mirror/store.ts';
 import { findHold, type Standby, storeHold } from './hold.ts';
 

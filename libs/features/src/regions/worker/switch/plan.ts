@@ -60,7 +60,7 @@ export async function planSwitch(
       };
 }
 
-/** The dry run of a forced promotion. Like the real one, it does not contact the other region. */
+/** The dry run of a forced promotion. It assumes that the other region is lost. */
 export async function planForced(
   client: MirrorClient,
   state: MirrorState,
