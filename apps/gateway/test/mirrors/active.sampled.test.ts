@@ -7,6 +7,7 @@ afterEach(() => MemoryRegion.closeAll());
 
 const ADD = ['PUT', 'admin/active/default', {}] as const;
 const REMOVE = ['DELETE', 'admin/active/default'] as const;
+const DISCARD = ['DELETE', 'admin/active/default?discard=true'] as const;
 const TIMEOUT_MS = 90_000;
 
 function refused(text: string, code = 'CONDITION_FAILED') {
@@ -153,7 +154,7 @@ test(
     await west.call('PUT', 'keys/k', 'west');
     expect(await west.call(...ADD)).toMatchObject(refused('keys in both regions'));
     await reports(east, 'not active-active here');
-    await east.call(...REMOVE);
+    await east.call(...DISCARD);
     await east.call('PUT', 'keys/k', 'east');
     expect(await east.call(...ADD)).toMatchObject(refused('keys in both regions'));
     expect([await east.text('k'), await west.text('k')]).toEqual(['east', 'west']);
@@ -181,6 +182,26 @@ test(
     for (const region of [fresh, west]) await region.call(...ADD);
     await settled(fresh, west);
     expect([await fresh.text('first'), await west.text('first')]).toEqual(['1', '1']);
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'a namespace is removed only once the other region has its writes',
+  async () => {
+    const [east, west] = await joined();
+    east.cutOff();
+    await east.call('PUT', 'keys/unsent', 'v');
+    expect(await east.call('DELETE', 'admin/active/default?timeout=1s')).toMatchObject({
+      reason: 'unsent-writes',
+      detail: expect.stringContaining('--discard'),
+    });
+    east.proxy.heal();
+    for (const region of [east, west])
+      expect(await region.call('DELETE', 'admin/active/default?timeout=60s')).toEqual({
+        existed: true,
+      });
+    expect(await west.text('unsent')).toBe('v');
   },
   TIMEOUT_MS,
 );

@@ -39,6 +39,7 @@ export const CONDITION_REASONS = {
   'storages-behind': 'Too few storages of the resulting voters have caught up. Retry soon.',
 
   'wrong-role': 'The role or state of a region or namespace does not allow the operation.',
+  'unsent-writes': 'The other region lacks writes of an active-active namespace.',
   'wrong-peer': 'The other store is not the expected one. Check its address.',
   'peer-denied': 'The other region has rejected the credentials of this gateway.',
   'peer-unavailable': 'The other region has failed a step of the switch.',

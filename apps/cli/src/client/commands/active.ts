@@ -40,10 +40,12 @@ const remove: ClientCommand = {
   name: 'active remove',
   usage: '[NAMESPACE]',
   operations: ['ActiveRemove'],
-  details: `${NAMESPACE_HELP} Writes still in the backlog will never be sent, so first wait until \`active list\` shows an empty backlog.`,
+  details: NAMESPACE_HELP,
+  options: { discard: { text: 'never sends the writes that the other region lacks' } },
   async run(session, given) {
     const namespace = namespaceArgument(session, given);
-    const { existed = false } = await session.kv.call('ActiveRemove', { namespace });
+    const discard = given.has('discard');
+    const { existed = false } = await session.kv.call('ActiveRemove', { namespace, discard });
     await session.output.printDocument({ existed });
   },
 };

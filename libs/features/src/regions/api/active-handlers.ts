@@ -46,7 +46,8 @@ export const add: Handler<'ActiveAdd'> = async (request, context) => {
 export const remove: Handler<'ActiveRemove'> = async (request, { client, gateway, timeoutMs }) => {
   const namespace = validatedNamespace(request);
   orThrow(await client.refusalOfClusterWrite(timeoutMs));
-  return { existed: await removeActive(gateway.client, namespace) };
+  const options = { discards: request.discard, timeoutMs };
+  return { existed: await removeActive(gateway.client, namespace, options) };
 };
 
 export const read: Handler<'ActiveRead'> = async (request, context) => {

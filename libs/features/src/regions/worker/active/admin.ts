@@ -3,9 +3,10 @@
  * other one (the peer). Each function is safe to retry, and throws `FailureException`.
  */
 import { randomInt } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { ActiveReadResponse } from '@kvstore/api';
 import { orThrow } from '@kvstore/contract';
-import { afterChange, requireStoreId } from '@kvstore/service';
+import { afterChange, requireStoreId, TimeLeft } from '@kvstore/service';
 import type { ActiveState } from '@kvstore/state-machine';
 import type { Peer } from '../mirror/peer.ts';
 import { ask, type MirrorClient, refuse } from '../mirror/store.ts';
@@ -15,6 +16,7 @@ import { revisionIfEmpty } from './source.ts';
 
 /** The maximum number of keys with writes that the peer has not acknowledged. */
 const BACKLOG_MAX = 10_000_000;
+const POLL_MS = 100;
 
 export async function addActive(
   client: MirrorClient,
@@ -60,13 +62,38 @@ export async function addActive(
 }
 
 /**
- * Stops replicating a namespace. Its keys are kept. Writes that the peer has not read are no longer
- * sent. Returns whether the namespace was active-active.
+ * Stops replicating a namespace, and keeps its keys. Returns whether it was active-active.
+ *
+ * Unless `discards` is set, the regions first get half of the timeout to exchange their writes. It
+ * refuses if the peer then lacks one of this region. The peer guards its own writes in the same way.
  */
-export async function removeActive(client: MirrorClient, namespace: string): Promise<boolean> {
-  const existed = (await readActiveNamespace(client, namespace)) !== undefined;
-  if (existed) await change(client, namespace, { kind: 'remove' });
-  return existed;
+export async function removeActive(
+  client: MirrorClient,
+  namespace: string,
+  { discards, timeoutMs }: { readonly discards: boolean; readonly timeoutMs: number },
+): Promise<boolean> {
+  const time = new TimeLeft(timeoutMs / 2);
+  const startedAt = client.logTimeMs;
+  let state = await readActiveNamespace(client, namespace);
+  while (state !== undefined && !discards && !isSettled(state, startedAt) && time.ms > POLL_MS) {
+    await delay(POLL_MS);
+    state = await readActiveNamespace(client, namespace);
+  }
+  if (state === undefined) return false;
+  if (!discards && state.phase === 'running' && state.backlog > 0) {
+    refuse(
+      'unsent-writes',
+      `Nothing was changed: the other region has not acknowledged the last writes of the namespace ${namespace} (keys: ${state.backlog}). Stop its writers, and try again when the regions reach each other. With discard (--discard), those writes stay in this region only.`,
+    );
+  }
+  await change(client, namespace, { kind: 'remove' });
+  return true;
+}
+
+/** Whether the peer has all local writes, and this region has all that it can get from the peer. */
+function isSettled({ phase, backlog, problem, syncedAt }: ActiveState, sinceMs: number): boolean {
+  if (phase !== 'running') return true;
+  return backlog === 0 && (problem !== '' || syncedAt >= sinceMs);
 }
 
 export async function readActiveNamespace(client: MirrorClient, namespace: string) {

@@ -6,7 +6,7 @@ import type { ActiveNamespace, Draft } from '@kvstore/api';
 import type { ActiveState } from '@kvstore/state-machine';
 
 export const REJOIN_REMEDY =
-  'To join the regions again, remove the namespace from active-active in both, delete its keys in one, and add it in both.';
+  'To join the regions again, remove the namespace from active-active in both with --discard, delete its keys in one, and add it in both.';
 export const ROLLED_BACK =
   'this store has lost writes that it had sent, for example by starting from an older copy of its disk';
 /**
