@@ -33,6 +33,8 @@ import { temporaryDirectory } from '../support/temporary-directory.ts';
       await page.shows('Watching after revision');
       await new KvClient(primary.url).put('live/a', 'copied');
       await page.shows('put live/a copied');
+      await page.open(standby.url, '#keys');
+      await page.shows(/Not the primary[^]*live\//);
       await page.open(primary.url, '#sinks');
       await page.shows('pull all holds history');
       await page.open(standby.url, '#cluster');

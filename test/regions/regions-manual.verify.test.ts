@@ -88,13 +88,15 @@ test('a standby, a switch, a lost primary, its return, and an edge', async () =>
     { type: 'put', namespace: 'shop', key: 'app/lost', value: large.toString('base64') },
     { type: 'delete', key: 'app/colour' },
   ]);
-  expect(await shell(`${functions}west status; west get app/colour`)).toMatch(
-    /mirror +standby, following[^]*green/,
-  );
+  expect(
+    await shell(`${functions}west status; west get app/colour --consistency eventual`),
+  ).toMatch(/mirror +standby, following[^]*green/);
 
   const edge = await start(below('Start an edge')[0]);
   await eventually('the edge is ready', async () => (await fetch(`${edge.rest}/readyz`)).ok);
-  expect(await run('Read from an edge')).toMatch(/kv-mirror-age: \d+\r\n[^]*green$/);
+  expect(await run('Read from an edge')).toMatch(
+    /kv-consistency: eventual\r\nkv-mirror-age: \d+\r\n[^]*green$/,
+  );
 }, 170_000);
 
 withOpenssl(
@@ -142,7 +144,7 @@ withOpenssl(
     });
     expect(await follow(west)).toMatchObject({ role: 'standby' });
     await eventually('the users have come', async () => {
-      const answer = await west.call('GET', 'keys/u/1');
+      const answer = await west.call('GET', 'keys/u/1?consistency=eventual');
       expect(answer).not.toHaveProperty('mail');
       return answer['code'] === 'UNAUTHENTICATED';
     });
@@ -158,7 +160,7 @@ withOpenssl(
     await west.call('PUT', 'keys/back', '{"is":"here"}');
     await east.mirror('follow');
     await east.catchUp();
-    expect(await east.call('GET', 'keys/back')).toEqual({ is: 'here' });
+    expect(await east.call('GET', 'keys/back?consistency=eventual')).toEqual({ is: 'here' });
     expect(await east.call('GET', 'admin/encryption')).toMatchObject({ enabled: true });
   },
   300_000,

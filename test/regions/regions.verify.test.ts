@@ -1,11 +1,16 @@
 /** A standby of real processes: through kills and cuts, in both layouts, and with restores. */
+import { execFile } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import { SeededRandom } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
 import { type ClusterProcess, LAYOUTS } from '../support/cluster-process.ts';
 import { type ProcessRegion, startRegions } from '../support/clusters/regions.ts';
+import { runCli } from '../support/command-line.ts';
+import { root } from '../support/node-process.ts';
+import { pythonWith } from '../support/peers/python.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { Loops } from '../support/workloads/loops.ts';
 
@@ -26,7 +31,7 @@ function count(primary: ProcessRegion): Loops {
 
 /** Returns undefined if the region does not answer. */
 async function counted(region: ProcessRegion): Promise<number | undefined> {
-  const page = await region.call('GET', 'keys').catch(() => undefined);
+  const page = await region.call('GET', 'keys?consistency=eventual').catch(() => undefined);
   const entries = page?.['entries'] as readonly Entry[] | undefined;
   if (entries === undefined) return undefined;
   const n = Number(entries[0]?.value ?? 0);
@@ -65,6 +70,50 @@ test('each transaction arrives once and whole, while either side is killed and t
   await primary.kill();
   await primary.start();
   expect(await primary.call('PUT', 'keys/a', '0')).toMatchObject({ code: 'NOT_PRIMARY' });
+}, 150_000);
+
+test('a replaced primary that starts again serves nothing, even if its successor is slow to answer', async () => {
+  const [primary, standby] = await startRegions(directory.path);
+  await primary.call('PUT', 'keys/a', { at: 'old' });
+  await standby.mirror('follow');
+  await standby.catchUp();
+  await primary.kill();
+  await standby.mirror('promote', { force: true });
+  standby.proxy.delay(300);
+  await primary.start();
+  const first = [primary.call('PUT', 'keys/a', { at: 'lost' }), primary.call('GET', 'keys/a')];
+  for (const answer of await Promise.all(first))
+    expect(answer).toHaveProperty('code', 'NOT_PRIMARY');
+  await primary.kill();
+  await primary.start({ KVSTORE_MIRROR_PEER: '' });
+  expect(await primary.call('GET', 'keys/a')).toMatchObject({ code: 'NOT_PRIMARY' });
+}, 150_000);
+
+test('the command line and the Python client find the primary, and read a standby when asked to', async () => {
+  const [primary, standby] = await startRegions(directory.path);
+  await primary.call('PUT', 'keys/large', 'v'.repeat(400_000));
+  await standby.mirror('follow');
+  await standby.catchUp();
+  for (const command of ['get large', 'ls', 'history large', 'export', 'du', 'namespaces']) {
+    const run = (...more: readonly string[]) => runCli([...command.split(' '), ...more]);
+    await run('--endpoints', `${standby.url},${primary.url}`);
+    await run('--endpoints', standby.url, '--consistency', 'eventual');
+    await expect(run('--endpoints', standby.url, '--timeout', '2s')).rejects.toThrow('`eventual`');
+  }
+  const program = `
+import sys
+from kvstore import KvClient
+both, copy = KvClient(sys.argv[1:], timeout=60), KvClient(sys.argv[1], timeout=60)
+watch = copy.watch('p', consistency='eventual')
+both.put('p', 'v')
+print(both.get('p').value, both.get_many(['p'])[0].value, next(watch).key)
+print(len(copy.get('large', consistency='eventual').value), len(list(copy.list(consistency='eventual'))))`;
+  const env = { PYTHONPATH: join(root, 'clients/python'), PYTHONDONTWRITEBYTECODE: '1' };
+  const words = ['-c', program, standby.url, primary.url];
+  const { stdout } = await promisify(execFile)(pythonWith('json') ?? 'python3', words, {
+    env: { ...process.env, ...env },
+  });
+  expect(stdout).toBe('v v p\n400000 2\n');
 }, 150_000);
 
 test('between clusters of both layouts, another gateway takes over from one that is killed', async () => {
@@ -141,10 +190,12 @@ test('a standby refuses a restore, and does not copy a restore of its primary', 
   await eventually('the standby reports it', async () =>
     /was restored/.test(String((await standby.mirror())['detail'])),
   );
-  expect(await standby.call('GET', 'keys')).toMatchObject({
+  expect(await standby.call('GET', 'keys?consistency=eventual')).toMatchObject({
     entries: [{ key: 'new' }, { key: 'old' }],
   });
   await standby.mirror('follow', { discard: true });
   await standby.catchUp();
-  expect(await standby.call('GET', 'keys')).toMatchObject({ entries: [{ key: 'old' }] });
+  expect(await standby.call('GET', 'keys?consistency=eventual')).toMatchObject({
+    entries: [{ key: 'old' }],
+  });
 }, 150_000);

@@ -6,6 +6,7 @@ import { KvError } from '@kvstore/client';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { othersWithDrafts, useDrafts } from './keys/drafts.ts';
 import { KeyLink } from './keys/key-link.tsx';
+import { useLocalCopy } from './local-copy.ts';
 import { Badge, ConfirmButton, Field, Form, ErrorNotice } from './parts/controls.tsx';
 import { useAction } from './parts/hooks.ts';
 import { type Credentials, openSession, type Session } from './session.ts';
@@ -168,6 +169,15 @@ function UnsavedDrafts({ session }: { session: Session }) {
   );
 }
 
+function LocalCopyNotice() {
+  if (!useLocalCopy()) return null;
+  return (
+    <p>
+      <Badge level="warning">Not the primary:</Badge> keys come from this region’s copy.
+    </p>
+  );
+}
+
 interface ViewFrameProps {
   readonly view: View;
   readonly session: Session;
@@ -187,6 +197,7 @@ function ViewFrame({ view, session, query, isSelectedByUrl }: ViewFrameProps) {
         <h1 ref={heading} tabIndex={-1}>
           {view.title}
         </h1>
+        <LocalCopyNotice />
         <UnsavedDrafts session={session} />
       </div>
       <view.Content session={session} query={query} />

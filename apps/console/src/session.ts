@@ -3,6 +3,7 @@
  * and are lost when the page closes.
  */
 import { KvClient, type ReplyOf } from '@kvstore/client';
+import { fetchOrReadCopy } from './local-copy.ts';
 import { setStoreTime } from './parts/store-time.ts';
 
 export interface Credentials {
@@ -30,7 +31,7 @@ export async function openSession(credentials?: Credentials): Promise<Session> {
   const { username = '', secret = '' } = credentials ?? {};
   const kv = new KvClient(STORE_URL, {
     fetch: (url, request) =>
-      fetch(url, { ...request, headers: { ...request.headers, ...newRequestId() } }),
+      fetchOrReadCopy(url, { ...request, headers: { ...request.headers, ...newRequestId() } }),
     ...(username !== '' && { user: { username, password: secret } }),
     ...(username === '' && secret !== '' && { token: secret.trim() }),
   });

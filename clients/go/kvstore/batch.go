@@ -16,7 +16,7 @@ func (c *Client) BatchGet(ctx context.Context, keys []string) (map[string]*Entry
 		if count > len(keys) {
 			count = len(keys)
 		}
-		request := &kvstorepb.BatchGetRequest{Namespace: c.namespace, Keys: keys[:count]}
+		request := &kvstorepb.BatchGetRequest{Namespace: c.namespace, Keys: keys[:count], Consistency: c.consistency}
 		isRefused := false
 		var unread []string
 		err := c.call(ctx, false, func(ctx context.Context, api kvstorepb.KVStoreClient) error {

@@ -34,8 +34,9 @@ const (
 
 // Client may be used by several goroutines at once.
 type Client struct {
-	gateways  *gateways
-	namespace string
+	gateways    *gateways
+	namespace   string
+	consistency kvstorepb.Consistency
 }
 
 type gateways struct {
@@ -105,7 +106,12 @@ func (c *Client) Close() error {
 
 // Namespace is the same store with other keys. The empty name is that of the namespace "default", as in gRPC.
 func (c *Client) Namespace(name string) *Client {
-	return &Client{gateways: c.gateways, namespace: name}
+	return &Client{gateways: c.gateways, namespace: name, consistency: c.consistency}
+}
+
+// Eventual is the same client, whose reads and watches accept stale data. A standby serves no others.
+func (c *Client) Eventual() *Client {
+	return &Client{gateways: c.gateways, namespace: c.namespace, consistency: kvstorepb.Consistency_EVENTUAL}
 }
 
 // API has every operation of the store, without retries.
@@ -145,7 +151,7 @@ func (c *Client) Put(ctx context.Context, key string, value interface{}, options
 
 // Get reads a key. The error is ErrNotFound when there is none.
 func (c *Client) Get(ctx context.Context, key string) (*Entry, error) {
-	request := &kvstorepb.GetRequest{Namespace: c.namespace, Key: key}
+	request := &kvstorepb.GetRequest{Namespace: c.namespace, Key: key, Consistency: c.consistency}
 	var reply *kvstorepb.GetResponse
 	err := c.call(ctx, false, func(ctx context.Context, api kvstorepb.KVStoreClient) (err error) {
 		reply, err = api.Get(ctx, request)
@@ -174,7 +180,7 @@ func (c *Client) Delete(ctx context.Context, key string) error {
 func (c *Client) version(ctx context.Context, key string, revision uint64) ([]byte, error) {
 	// Why the present first: history may begin after a version that is still the newest one.
 	for _, at := range []uint64{0, revision} {
-		request := &kvstorepb.GetRequest{Namespace: c.namespace, Key: key, Revision: at}
+		request := &kvstorepb.GetRequest{Namespace: c.namespace, Key: key, Revision: at, Consistency: c.consistency}
 		var reply *kvstorepb.GetResponse
 		err := c.call(ctx, false, func(ctx context.Context, api kvstorepb.KVStoreClient) (err error) {
 			reply, err = api.Get(ctx, request)

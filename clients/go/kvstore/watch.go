@@ -31,7 +31,7 @@ type Watcher struct {
 // Watch delivers the changes of the keys with a prefix, until its context ends.
 func (c *Client) Watch(ctx context.Context, prefix string) *Watcher {
 	w := &Watcher{events: make(chan Event), ready: make(chan struct{})}
-	go w.run(ctx, c, &kvstorepb.WatchRequest{Namespace: c.namespace, Prefix: prefix})
+	go w.run(ctx, c, &kvstorepb.WatchRequest{Namespace: c.namespace, Prefix: prefix, Consistency: c.consistency})
 	return w
 }
 

@@ -7,7 +7,7 @@ import http.client
 import json
 import math
 import uuid
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, Callable, Mapping, Optional
 from urllib.parse import quote, urlencode
 
@@ -25,6 +25,8 @@ class Api:
     token: Token
     # Whether a request waits for a rate limit beyond its timeout.
     waits_for_limit: bool = False
+    # Whether large values are fetched with `eventual`, as a standby requires. Their version is checked either way.
+    reads_copy: bool = False
 
     def retries(self) -> Retries:
         return Retries(self.timeout, self.waits_for_limit)
@@ -57,6 +59,9 @@ class Api:
         headers = {'content-type': 'application/json', **(self._idempotency_key() if once else {})}
         return self.gateways.ask('POST', path, headers, body, self.token, retries or self.retries(), read, waits)[1]
 
+    def for_read(self, consistency: Optional[str], revision: Optional[int] = None) -> Api:
+        return replace(self, reads_copy=True) if consistency == 'eventual' or revision is not None else self
+
     def complete(self, stored: dict[str, Any], read_at: Optional[int] = None) -> Entry:
         """The entry with its value. A large one, which the answer left out, is read in exactly this version."""
         return parse_entry(stored, self.value_bytes(stored, read_at) if 'omitted_bytes' in stored else None)
@@ -71,7 +76,8 @@ class Api:
         # Why the present first: history may begin after a version that is still the newest one.
         for revision in (None, read_at or wanted):
             try:
-                response, data = self._ask('GET', f"/keys/{escape(stored['key'])}", {'revision': revision}, coding, None, bytes)
+                query = {'revision': revision, 'consistency': 'eventual' if self.reads_copy else None}
+                response, data = self._ask('GET', f"/keys/{escape(stored['key'])}", query, coding, None, bytes)
             except KvError as error:
                 if revision is None and error.code == 'KEY_NOT_FOUND':
                     continue

@@ -85,7 +85,7 @@ class KvClient:
             return self.get_many([key], consistency=consistency, min_revision=min_revision)[0]
         query, accept = _read_fields(revision, consistency, min_revision), 'application/vnd.kvstore.entry+json'
         stored = self._call_for_key('GET', key, query, {'accept': accept})
-        return None if stored is None else self._api.complete(stored)
+        return None if stored is None else self._api.for_read(consistency, revision).complete(stored)
 
     def get_many(
         self, keys: Iterable[str], *, consistency: Optional[Consistency] = None, min_revision: Optional[int] = None
@@ -94,7 +94,7 @@ class KvClient:
         left = check_keys('get', keys)
         fields = _read_fields(None, consistency, min_revision)
         entries: List[Optional[Entry]] = []
-        api, count = self._api, ITEMS_MAX
+        api, count = self._api.for_read(consistency), ITEMS_MAX
         while left:
             outcomes = run_batch(api, 'get', left[:count], fields)
             # The next request has to wait until the rate limit has made up for this one.
@@ -254,7 +254,7 @@ class KvClient:
         """Entries in the order of their keys, of one revision: those with the prefix, from `start` on and before `end`."""
         query = {**check_range(prefix, start, end), **_read_fields(revision, consistency, min_revision)}
         query.update(_direction(reverse))
-        api = with_creators_context(self._api)
+        api = with_creators_context(self._api.for_read(consistency, revision))
         entries: Listing[Entry] = Listing(api, '/keys', query, limit, lambda each: api.complete(each, entries.revision))
         return entries
 
@@ -309,12 +309,13 @@ class KvClient:
         *,
         start: Optional[str] = None,
         end: Optional[str] = None,
+        consistency: Optional[Consistency] = None,
     ) -> Watch:
         """Changes in order and once, also over interruptions. What is written after this call is delivered.
 
-        It takes a prefix or bounds, not both.
+        It takes a prefix or bounds, not both. With `consistency='eventual'`, a standby serves it too.
         """
-        return Watch(self, prefix, from_revision, start, end)
+        return Watch(self, prefix, from_revision, start, end, consistency)
 
     def lease(self, ttl: int, *, margin: float = 0) -> Lease:
         """A lease that a thread renews until it is released. It counts as lost `margin` seconds before it can expire."""
@@ -365,7 +366,7 @@ class KvClient:
         except KvError as error:
             if error.code != 'REVISION_COMPACTED':
                 raise
-            return self.get(stored['key'])
+            return self.get(stored['key'], consistency='eventual' if api.reads_copy else None)
 
 
 def put_alone(

@@ -50,8 +50,10 @@ class Watch:
         from_revision: Optional[int],
         start: Optional[str] = None,
         end: Optional[str] = None,
+        consistency: Optional[str] = None,
     ):
-        self._api = client._api
+        self._api = client._api.for_read(consistency)
+        self._consistency = consistency
         self._bounds = check_range(prefix, start, end)
         self._path = f"/watch/{escape(self._bounds.pop('prefix', ''))}"
         # Everything up to it has been delivered.
@@ -66,7 +68,7 @@ class Watch:
         # Held while the connection is used. Only its holder may close the connection.
         self._reading = threading.Lock()
         self._pid = os.getpid()
-        api = with_creators_token(client._api, lambda: not self._is_closed)
+        api = with_creators_token(self._api, lambda: not self._is_closed)
         ends_at = time.monotonic() + self._api.timeout
         while self._response is None:
             self._connect(ends_at)
@@ -118,6 +120,8 @@ class Watch:
     def _connect(self, ends_at: float = math.inf) -> None:
         """Only the first connection has a deadline."""
         query: dict[str, Any] = {'namespace': self._api.namespace, **self._bounds, 'progress_ms': _PROGRESS * 1000}
+        if self._consistency is not None:
+            query['consistency'] = self._consistency
         if self._revision is not None:
             query['from_revision'] = self._revision
         try:

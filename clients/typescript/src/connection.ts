@@ -8,6 +8,7 @@ import type { Host, HostClient } from './coordination/host.ts';
 import type { Borrower } from './coordination/locks/borrower.ts';
 import { ClientLocks } from './coordination/locks/client-locks.ts';
 import { type GrantOptions, Lease } from './coordination/locks/lease.ts';
+import type { Consistency } from './gen/operations.ts';
 import { Credentials } from './http/credentials.ts';
 import { fetchWire } from './http/fetch-wire.ts';
 import type { Fetch } from './http/fetch.ts';
@@ -31,6 +32,9 @@ import {
 import { checkTimeout, type Duration, millisecondsOf } from './model/duration.ts';
 import { KvError } from './model/errors.ts';
 
+/** `session` needs a revision, which only a call has. */
+const CLIENT_CONSISTENCIES: readonly unknown[] = ['linearizable', 'lease', 'eventual'];
+
 /** A header name must be an HTTP token. */
 const HEADER_NAME = /^[\w!#$%&'*+.^`|~-]+$/;
 
@@ -46,6 +50,11 @@ export interface ConnectionOptions {
    * more time to learn the outcome. Default: none.
    */
   readonly unknownOutcomeTimeout?: Duration;
+  /**
+   * The consistency of watches, and of reads that name none. With `eventual`, a standby or a demoted
+   * region answers them from its copy.
+   */
+  readonly consistency?: Exclude<Consistency, 'session'>;
   /** If false, calls are not retried. */
   readonly retry?: boolean;
   /**
@@ -77,6 +86,9 @@ export interface ConnectionOptions {
 export const CONNECTION_RULES: Rules = {
   timeout: checkTimeout,
   unknownOutcomeTimeout: checkTimeout,
+  consistency: rule('one of linearizable, lease, eventual', (value) =>
+    CLIENT_CONSISTENCIES.includes(value),
+  ),
   retry: checkBoolean,
   retryWhenFull: checkBoolean,
   token: (token) => typeof token === 'function' || checkedToken(token),
@@ -128,6 +140,7 @@ export class Connection {
     const transport = new Transport(endpoints, {
       timeoutMs: millisecondsOf(timeout),
       unknownOutcomeMs: millisecondsOf(options.unknownOutcomeTimeout ?? 0),
+      consistency: options.consistency,
       retry,
       retryWhenFull: options.retryWhenFull,
       headers,

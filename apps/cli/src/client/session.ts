@@ -44,6 +44,14 @@ export const SESSION_OPTIONS: Options = {
   output: { value: 'json|table', short: 'o', text: 'json: one line for each result' },
 };
 
+/** The option of the commands that read keys. The session's client applies it. */
+export const CONSISTENCY_OPTION: Options = {
+  consistency: {
+    value: 'LEVEL',
+    text: 'linearizable, lease or eventual; a standby answers only eventual',
+  },
+};
+
 const DEFAULT_ENDPOINT = 'http://127.0.0.1:8080';
 const DEFAULT_TIMEOUT = '10s';
 /** How many more timeouts a write of an import gets to learn its outcome. */
@@ -87,6 +95,7 @@ export class Session {
       ...(webSocket && { WebSocket: webSocket }),
       ...(this.chosenNamespace !== undefined && { namespace: this.chosenNamespace }),
       ...(timeout !== undefined && { timeout: durationOf(timeout) }),
+      ...consistencyOf(args),
       retryWhenFull: timeout !== undefined,
     };
     this.kv = new KvClient(endpoints, this.#options);
@@ -127,6 +136,13 @@ export class Session {
     const retry = this.#endpoints.length === 1;
     return this.#endpoints.map((each) => [each, new KvClient(each, { ...this.#options, retry })]);
   }
+}
+
+/** The client checks the value. `session` is left to the commands that also take a revision. */
+function consistencyOf(args: Arguments): Pick<KvClientOptions, 'consistency'> {
+  const level = args.text('consistency')?.toLowerCase();
+  if (level === undefined || (level === 'session' && args.has('min-revision'))) return {};
+  return { consistency: level as 'eventual' };
 }
 
 function endpointsOf(args: Arguments): readonly string[] {

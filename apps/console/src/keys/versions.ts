@@ -3,6 +3,7 @@
  * path cannot express, such as `.` and `..`. Those use GraphQL, which sends the key in the body.
  */
 import { Entry, type KvClient, KvError, type KvErrorCode } from '@kvstore/client';
+import { showsLocalCopy } from '../local-copy.ts';
 import { authorizationOf, newRequestId, type Session, STORE_URL } from '../session.ts';
 import { isUrlSafeKey } from './editable.ts';
 
@@ -19,8 +20,8 @@ export interface Versions {
 }
 
 const PAGE_SIZE = 20;
-const QUERY = `query ($namespace: String, $key: String!, $cursor: String) {
-  history(namespace: $namespace, key: $key, first: ${PAGE_SIZE}, after: $cursor) {
+const QUERY = `query ($namespace: String, $key: String!, $cursor: String, $consistency: Consistency) {
+  history(namespace: $namespace, key: $key, first: ${PAGE_SIZE}, after: $cursor, consistency: $consistency) {
     nodes { key version mod_revision: modRevision updated_at: updatedAt removed text }
     pageInfo { hasNextPage endCursor }
   }
@@ -72,10 +73,11 @@ async function fetchViaGraphql(
   place: KeyLocation,
   cursor?: string,
 ): Promise<Versions> {
+  const consistency = showsLocalCopy() ? 'EVENTUAL' : undefined;
   const answer = await fetch(`${STORE_URL}graphql`, {
     method: 'POST',
     headers: { 'content-type': 'application/json', ...authorizationOf(session), ...newRequestId() },
-    body: JSON.stringify({ query: QUERY, variables: { ...place, cursor } }),
+    body: JSON.stringify({ query: QUERY, variables: { ...place, cursor, consistency } }),
   });
   if (!answer.ok) throw new Error(`The history cannot be read: status ${answer.status}.`);
   const { errors: [error] = [], data } = (await answer.json()) as GraphqlAnswer;

@@ -69,6 +69,7 @@ const RULES: Rules = {
 const CONNECTION_OPTIONS = [
   'endpoints',
   'timeout',
+  'consistency',
   'retry',
   'retryWhenFull',
   'token',

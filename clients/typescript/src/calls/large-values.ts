@@ -33,9 +33,12 @@ const RETRY = { pauseMsMin: 100, pauseMsMax: 500 };
 /** A read that names no revision gets the current one. */
 const CURRENT_REVISION = undefined;
 
-const QUERY = `query ($key: String!, $namespace: String, $revision: BigInt) {
-  key(key: $key, namespace: $namespace, revision: $revision) { value modRevision }
+const QUERY = `query ($key: String!, $namespace: String, $revision: BigInt, $consistency: Consistency) {
+  key(key: $key, namespace: $namespace, revision: $revision, consistency: $consistency) { value modRevision }
 }`;
+
+/** A value is fetched with `eventual` if its entry was, because a standby serves no other read. */
+type FetchOptions = CallOptions & { readonly isEventual: boolean };
 
 export class LargeValues {
   readonly #transport: Transport;
@@ -56,7 +59,8 @@ export class LargeValues {
   ): Promise<Entry> {
     if (entry.hasValue) return entry;
     const entryJson = entry.toJSON();
-    const call = callOptionsOf(options);
+    const consistency = options.consistency ?? this.#transport.settings.consistency;
+    const call = { ...callOptionsOf(options), isEventual: consistency === 'eventual' };
     const parts = () => this.#readParts(entryJson, call, options.revision);
     if (options.omitLarge === true) return new Entry(entryJson, { readChunks: parts });
     return this.#concurrencySlots.run(async () => {
@@ -72,7 +76,7 @@ export class LargeValues {
    */
   async *#readParts(
     entryJson: JsonEntry,
-    options: CallOptions,
+    options: FetchOptions,
     readRevision?: number,
   ): AsyncGenerator<Uint8Array, void> {
     const { key, omitted_bytes: totalBytes = 0 } = entryJson;
@@ -130,7 +134,7 @@ export class LargeValues {
   async #openAtReadRevision(
     entryJson: JsonEntry,
     atRevision: number | undefined,
-    options: CallOptions,
+    options: FetchOptions,
   ): Promise<OpenedVersion | undefined> {
     if (atRevision === undefined) return undefined;
     const found = await this.#open(entryJson, atRevision, options).catch((thrown: unknown) => {
@@ -144,7 +148,7 @@ export class LargeValues {
   }
 
   /** Opens the entry's version at the current revision, or else in the history (steps 2 and 3). */
-  async #openCurrentOrPast(entryJson: JsonEntry, options: CallOptions): Promise<OpenedVersion> {
+  async #openCurrentOrPast(entryJson: JsonEntry, options: FetchOptions): Promise<OpenedVersion> {
     const { key, mod_revision: revision = 0 } = entryJson;
     // An unchanged key can be read now, even if the revision that wrote it has been compacted.
     const found =
@@ -162,7 +166,7 @@ export class LargeValues {
   async #tryOpenVersion(
     entryJson: JsonEntry,
     atRevision: number | undefined,
-    options: CallOptions,
+    options: FetchOptions,
   ): Promise<OpenedVersion | undefined> {
     const { mod_revision: writtenAt = 0 } = entryJson;
     let found: OpenedVersion;
@@ -189,17 +193,24 @@ export class LargeValues {
   #open(
     entryJson: JsonEntry,
     atRevision: number | undefined,
-    options: CallOptions,
+    options: FetchOptions,
   ): Promise<OpenedVersion> {
     const { key, namespace = '', content_encoding: coding = '', mod_revision = 0 } = entryJson;
     const keyFields = { namespace, key, ...(atRevision !== undefined && { revision: atRevision }) };
     // Use GraphQL in the two cases that REST cannot serve: `fetch` would decompress a value that
     // has a content encoding, and a URL path cannot name the keys `.` and `..`.
-    if (coding !== '' || isDotSegment(key)) return this.#openWithGraphql(keyFields, options);
+    if (coding !== '' || isDotSegment(key)) {
+      const consistency = options.isEventual ? 'EVENTUAL' : undefined;
+      return this.#openWithGraphql({ ...keyFields, consistency }, options);
+    }
     // This request asks for the raw bytes. `min_revision` is there to make this URL differ from the
     // one that returned the entry as JSON. Both responses have the same ETag, so a browser might
     // otherwise answer with the cached JSON.
-    const request = buildHttpCall('Get', { ...keyFields, min_revision: mod_revision });
+    const request = buildHttpCall('Get', {
+      ...keyFields,
+      min_revision: mod_revision,
+      ...(options.isEventual && { consistency: 'eventual' }),
+    });
     const call = { ...request, headers: {}, isStreamed: true };
     return this.#transport.run(call, this.#credentials, options, ({ headers, body }) => {
       if (!body)

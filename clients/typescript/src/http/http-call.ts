@@ -22,6 +22,8 @@ export interface HttpCall {
   readonly expectedCode?: KvErrorCode;
   /** Builds the retry of a read that may have been answered in part. */
   readonly buildRetry?: () => HttpCall;
+  /** Whether the call is a read that names no consistency, and so takes that of the client. */
+  readonly takesConsistency?: boolean;
   /** Overrides the client's option. */
   readonly retryWhenFull?: boolean;
   /** The caller reads the body of the answer, part by part. */

@@ -108,6 +108,7 @@ export function buildHttpCall<Name extends OperationName>(
     body: bodyField,
     once: takesIdempotencyKey,
     namespaced,
+    hasConsistency,
   } = routes[name];
   const hasJsonBody = bodyField === '*';
   const remainingFields: Fields = { ...(namespaced && namespace !== '' && { namespace }) };
@@ -125,7 +126,9 @@ export function buildHttpCall<Name extends OperationName>(
   const isWrite = method !== 'GET' && !READS_WITH_A_BODY.has(name);
   const needsIdempotencyKey = takesIdempotencyKey && idempotencyKey === '';
   const finalCodes = FINAL_LEASE_CODES[name] ?? (takesIdempotencyKey ? REMEMBERED_CODES : []);
-  const retryTraits = { isWrite, needsIdempotencyKey, finalCodes, lane: laneOf(name, request) };
+  const takesConsistency = hasConsistency && remainingFields['consistency'] === undefined;
+  const lane = laneOf(name, request);
+  const traits = { isWrite, needsIdempotencyKey, finalCodes, lane, takesConsistency };
   if (hasJsonBody) {
     headers['content-type'] = 'application/json';
     return {
@@ -133,7 +136,7 @@ export function buildHttpCall<Name extends OperationName>(
       path: targetOf(path, query),
       headers,
       body: toJson(remainingFields) ?? '',
-      ...retryTraits,
+      ...traits,
     };
   }
   let body: string | Uint8Array | undefined;
@@ -152,7 +155,7 @@ export function buildHttpCall<Name extends OperationName>(
     method,
     path: targetOf(path, query),
     headers,
-    ...retryTraits,
+    ...traits,
     ...(body !== undefined && { body }),
   };
 }

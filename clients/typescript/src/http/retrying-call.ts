@@ -6,6 +6,7 @@
  * prevent that, a retry carries the header `kv-retry-age`: the time since the first attempt whose
  * outcome is unknown. A region that has become primary within that time refuses the retry.
  */
+import type { Consistency } from '../gen/operations.ts';
 import { isStoreFull, KvError } from '../model/errors.ts';
 import type { CallOptions } from '../model/options.ts';
 import { Backoff, withJitter } from '../runtime/backoff.ts';
@@ -30,6 +31,7 @@ export interface RetrySettings {
   readonly unknownOutcomeMs: number;
   readonly retry: boolean;
   readonly retryWhenFull: boolean | undefined;
+  readonly consistency?: Consistency | undefined;
   readonly headers: Readonly<Record<string, string>>;
 }
 
@@ -140,7 +142,7 @@ export class RetryingCall {
     const { settings, endpoints, attempts } = this.#sender;
     const { signal } = this.#options;
     signal?.throwIfAborted();
-    const call = this.#call;
+    const call = withConsistency(this.#call, settings.consistency);
     this.#triedAt = nowMs();
     const headers = { ...withAuthorization(settings.headers, this.#token), ...call.headers };
     if (call.needsIdempotencyKey) {
@@ -215,6 +217,13 @@ export class RetryingCall {
   get #hasOtherEndpoints(): boolean {
     return this.#sender.endpoints.all.length > 1;
   }
+}
+
+/** The query takes `consistency` also if the request has a body. */
+function withConsistency(call: HttpCall, consistency: Consistency | undefined): HttpCall {
+  if (consistency === undefined || call.takesConsistency !== true) return call;
+  const separator = call.path.includes('?') ? '&' : '?';
+  return { ...call, path: `${call.path}${separator}consistency=${consistency}` };
 }
 
 function shareForOneAttempt(leftMs: number): number {

@@ -3,6 +3,7 @@ import type { ReplyOf } from '@kvstore/client';
 import { sizeText } from '@kvstore/std';
 import { notice } from '../../terminal.ts';
 import { type ClientCommand, ONLY_NAMESPACE_HELP } from '../client-command.ts';
+import { CONSISTENCY_OPTION } from '../session.ts';
 
 const REVISION = { value: 'N', text: 'as of this revision' };
 const ROWS_DEFAULT = 20;
@@ -18,6 +19,7 @@ const du: ClientCommand = {
     keys: { text: 'list the largest keys instead of folders', excludes: ['delimiter'] },
     limit: { value: 'N', text: `rows: ${ROWS_DEFAULT} by default, at most 1000` },
     revision: REVISION,
+    ...CONSISTENCY_OPTION,
   },
   wordsAllowedEmpty: () => ['PREFIX'],
   async run({ kv, output }, given) {
@@ -54,6 +56,7 @@ const aggregate: ClientCommand = {
     field: { value: 'POINTER', text: 'the numeric field to aggregate, such as /price' },
     'group-by': { value: 'POINTER', text: 'one row for each value of this field' },
     revision: REVISION,
+    ...CONSISTENCY_OPTION,
   },
   wordsAllowedEmpty: () => ['PREFIX'],
   async run({ kv, output }, given) {

@@ -75,6 +75,8 @@ function openWatch(kv: KvClient, request: WatchFields) {
   if (progress_ms) throw new UsageError('progress_ms has no effect: only changes are printed');
   if (lease !== undefined || lease_only)
     throw new UsageError('call keeps no lease alive: leave out lease and lease_only');
+  if ('consistency' in options)
+    throw new UsageError('call watches only a primary: use kvstore watch --consistency');
   const store = namespace ? kv.namespace(namespace) : kv;
   return store.watch(key ? { key } : { prefix, start, end }, {
     ...options,

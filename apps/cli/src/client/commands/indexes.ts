@@ -7,7 +7,7 @@ import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import type { Row } from '../output.ts';
 import { Progress } from '../progress.ts';
-import type { Session } from '../session.ts';
+import { CONSISTENCY_OPTION, type Session } from '../session.ts';
 import { valueForTable } from './keys.ts';
 import { DELIVERY_OPTIONS, createWatchRunner, WINDOW_OPTIONS } from './watch.ts';
 
@@ -108,6 +108,7 @@ const watch: ClientCommand = {
     'from-revision': { value: 'N', text: 'changes after this revision' },
     ...WINDOW_OPTIONS,
     ...DELIVERY_OPTIONS,
+    ...CONSISTENCY_OPTION,
   },
   async run(session, given) {
     const [index = ''] = given.words;
@@ -140,6 +141,7 @@ const query: ClientCommand = {
     limit: { value: 'N', text: 'maximum number of keys' },
     reverse: { text: 'sort in descending order' },
     revision: { value: 'N', text: 'as of this revision' },
+    ...CONSISTENCY_OPTION,
   },
   async run({ kv, output }, given) {
     const [revision, limit] = [given.number('revision', 1), given.number('limit')];

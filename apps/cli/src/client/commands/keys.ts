@@ -13,7 +13,7 @@ import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import type { Row } from '../output.ts';
 import { failAfter, throwIfAnyFailed } from '../partial-failure.ts';
-import { durationOf } from '../session.ts';
+import { CONSISTENCY_OPTION, durationOf } from '../session.ts';
 import { validatedJson, decompressedStream, readValue, VALUE_HELP } from '../values.ts';
 import { lacksMergePatch } from './earlier-release.ts';
 import { type TypedValue, withKeptType } from './kept-type.ts';
@@ -52,16 +52,13 @@ const get: ClientCommand = {
   options: {
     prefix: { text: 'KEY is a prefix: all keys that begin with it' },
     revision: { value: 'N', text: 'as of this revision' },
-    consistency: { value: 'LEVEL', text: 'linearizable, lease or eventual' },
+    ...CONSISTENCY_OPTION,
   },
   wordsAllowedEmpty: (given) => (given.has('prefix') ? ['KEY'] : []),
   async run({ kv, output }, given) {
     // The second argument of `number` is the smallest value allowed, not a default.
     const revision = given.number('revision', 1);
-    const options = {
-      ...(revision !== undefined && { revision }),
-      consistency: (given.text('consistency') ?? 'linearizable') as 'linearizable',
-    };
+    const options = revision === undefined ? {} : { revision };
     if (given.has('prefix')) {
       for (const prefix of given.words) {
         const entries = kv.list(prefix, { ...options, omitLarge: true });

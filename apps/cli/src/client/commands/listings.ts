@@ -3,6 +3,7 @@ import type { KvClient, ReplyOf, RequestOf } from '@kvstore/client';
 import { conflictingOptionsError } from '@kvstore/config';
 import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
+import { CONSISTENCY_OPTION } from '../session.ts';
 import { valueForTable } from './keys.ts';
 
 const ls: ClientCommand = {
@@ -35,6 +36,7 @@ const ls: ClientCommand = {
       excludes: ['long', 'folders', 'limit', 'reverse'],
     },
     revision: { value: 'N', text: 'as of this revision' },
+    ...CONSISTENCY_OPTION,
   },
   wordsAllowedEmpty: () => ['PREFIX'],
   async run({ kv, output }, given) {
@@ -104,6 +106,7 @@ const history: ClientCommand = {
   name: 'history',
   usage: 'KEY',
   operations: ['History'],
+  options: CONSISTENCY_OPTION,
   async run({ kv, output }, { words: [key = ''] }) {
     await output.streamRows(kv.history(key, { omitLarge: true }), (entry): Row => {
       const json = entry.toJSON();

@@ -75,7 +75,7 @@ const promote: ClientCommand = {
   operations: ['MirrorPromote'],
   options: {
     force: {
-      text: 'do not contact the primary, because it is lost; its last writes may be lost too',
+      text: 'also if the primary is lost; its last writes may be lost too',
     },
     incomplete: { text: 'with --force: proceed even while a full copy is in progress' },
     'skip-sinks': { text: 'do not wait for sinks: those with a backlog need a resync afterwards' },

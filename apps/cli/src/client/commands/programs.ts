@@ -6,7 +6,7 @@ import { isLinux } from '@kvstore/system';
 import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import type { ProgramExit, RunOptions } from '../programs/run-program.ts';
-import { durationOf, secondsOf } from '../session.ts';
+import { CONSISTENCY_OPTION, durationOf, secondsOf } from '../session.ts';
 import { decompressedBytes } from '../values.ts';
 
 /**
@@ -28,7 +28,10 @@ const env: ClientCommand = {
   details:
     "A PREFIX that ends with a letter or digit is a folder: app means app/. The name of a variable is the part of the key after PREFIX, in capitals; characters other than letters, digits and _ become _. Below app/, the key app/db/url is DB_URL. Two keys that map to the same name are an error. The key PREFIX itself is left out. Signals are forwarded to the program, and the command exits with the program's exit code.",
   wordsAllowedEmpty: () => ['PREFIX'],
-  options: { 'allow-empty': { text: 'start the program even if PREFIX has no keys' } },
+  options: {
+    'allow-empty': { text: 'start the program even if PREFIX has no keys' },
+    ...CONSISTENCY_OPTION,
+  },
   async run({ kv }, given) {
     const {
       words: [typedPrefix = ''],

@@ -27,7 +27,7 @@ import {
   type TimeOptions,
   TimeReader,
 } from '../series/times.ts';
-import { durationOf, secondsOf } from '../session.ts';
+import { CONSISTENCY_OPTION, durationOf, secondsOf } from '../session.ts';
 
 const TIME_HELP =
   'A time is milliseconds since 1970, or ISO 8601 with a zone: 2026-12-27T12:00:00Z.';
@@ -170,6 +170,7 @@ const get: ClientCommand = {
     reverse: { text: 'newest first' },
     limit: { value: 'N', text: 'maximum number of samples or buckets' },
     ...TIME_OPTIONS,
+    ...CONSISTENCY_OPTION,
   },
   async run({ kv, output }, args) {
     const [since, step] = [args.text('since'), args.text('step')];
@@ -198,6 +199,7 @@ const list: ClientCommand = {
   operations: [],
   summary: 'Lists the names of time series',
   wordsAllowedEmpty: () => ['PREFIX'],
+  options: CONSISTENCY_OPTION,
   async run({ kv, output }, { words: [prefix = ''] }) {
     const names = kv.seriesNames(prefix);
     await (output.isJson

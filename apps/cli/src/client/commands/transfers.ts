@@ -31,6 +31,7 @@ import { isYamlFile, readYamlFile } from '../import/yaml-file.ts';
 import type { Row } from '../output.ts';
 import { Progress } from '../progress.ts';
 import { StoreClock } from '../store-clock.ts';
+import { CONSISTENCY_OPTION } from '../session.ts';
 
 /** Receives the imported records: either the writer or a dry run. */
 interface RecordReceiver {
@@ -53,7 +54,11 @@ const exportKeys: ClientCommand = {
   summary: 'Prints keys with their values and metadata, as JSON lines for import',
   details:
     'All keys are read at one revision. A store with several namespaces needs --namespace. Keys keep the time at which they expire. Keys with a lease are left out, because they expire with the client that holds the lease.',
-  options: { ...PROGRESS_OPTION, revision: { value: 'N', text: 'as of this revision' } },
+  options: {
+    ...PROGRESS_OPTION,
+    revision: { value: 'N', text: 'as of this revision' },
+    ...CONSISTENCY_OPTION,
+  },
   printsTables: false,
   wordsAllowedEmpty: () => ['PREFIX'],
   async run({ kv, output, chosenNamespace }, args) {

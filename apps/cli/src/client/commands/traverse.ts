@@ -2,6 +2,7 @@
 import { UsageError } from '@kvstore/config';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
+import { CONSISTENCY_OPTION } from '../session.ts';
 
 const TRUNCATIONS = {
   depth: 'more nodes lie beyond this depth',
@@ -32,6 +33,7 @@ export const traverse: ClientCommand = {
     },
     prefix: { value: 'PREFIX', text: 'only edges whose keys have this prefix' },
     revision: { value: 'N', text: 'as of this revision' },
+    ...CONSISTENCY_OPTION,
   },
   async run({ kv, output }, given) {
     const [index = '', ...start] = given.words;

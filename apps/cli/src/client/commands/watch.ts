@@ -9,7 +9,7 @@ import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
 import { exitOnSignals } from '../programs/exit-on-signals.ts';
-import type { Session } from '../session.ts';
+import { CONSISTENCY_OPTION, type Session } from '../session.ts';
 import { decompressedBytes } from '../values.ts';
 import { valueForTable } from './keys.ts';
 import { runProgram, toVariableText } from './programs.ts';
@@ -45,6 +45,7 @@ export const watch: ClientCommand = {
     },
     ...WINDOW_OPTIONS,
     ...DELIVERY_OPTIONS,
+    ...CONSISTENCY_OPTION,
   },
   wordsAllowedEmpty: (given) => (given.has('key') ? [] : ['PREFIX']),
   async run(session, given) {

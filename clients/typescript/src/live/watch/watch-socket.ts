@@ -194,6 +194,7 @@ export class WatchSocket {
       namespace,
       previous: includesPrevious,
       progress_ms: PROGRESS_MS,
+      consistency: this.#options.transport.settings.consistency,
       ...(fromRevision !== undefined && !skipsHistory && { from_revision: fromRevision }),
     });
   }

@@ -1,0 +1,41 @@
+/**
+ * Lets the console show a standby or a demoted region, which answers only `eventual` reads. The
+ * console belongs to one gateway, so it cannot move on to the primary as other clients do.
+ */
+import { useEffect, useState } from 'preact/hooks';
+
+const HAS_CONSISTENCY =
+  /\/api\/v1\/(?:keys|history|namespaces|indexes|usage|aggregate|series|batch\/get)[/?]/;
+
+const changes = new EventTarget();
+let isLocalCopy = false;
+
+export function showsLocalCopy(): boolean {
+  return isLocalCopy;
+}
+
+/** Like `fetch`, but repeats a read with `eventual` if this region is not the primary. */
+export async function fetchOrReadCopy(url: string, request: RequestInit): Promise<Response> {
+  const isRead = request.method === 'GET' || url.includes('/batch/get?');
+  const answer = await fetch(url, request);
+  if (!isRead || !HAS_CONSISTENCY.test(url)) return answer;
+  const isRefused =
+    answer.status === 503 && (await answer.clone().text()).includes('"NOT_PRIMARY"');
+  // A read at a revision succeeds in any region.
+  if (isRefused || (answer.ok && !/[?&](?:revision|cursor)=/.test(url))) {
+    isLocalCopy = isRefused;
+    changes.dispatchEvent(new Event('change'));
+  }
+  return isRefused ? fetch(`${url}&consistency=eventual`, request) : answer;
+}
+
+export function useLocalCopy(): boolean {
+  const [isShown, setShown] = useState(isLocalCopy);
+  useEffect(() => {
+    const onChange = (): void => setShown(isLocalCopy);
+    changes.addEventListener('change', onChange);
+    onChange();
+    return () => changes.removeEventListener('change', onChange);
+  }, []);
+  return isShown;
+}
