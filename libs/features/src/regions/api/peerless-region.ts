@@ -6,6 +6,7 @@
 import type { KvCluster, Watch, WatchRequest, WatchSink } from '@kvstore/cluster-client';
 import { isFailure, Limits } from '@kvstore/contract';
 import type { FeatureWorker } from '@kvstore/service';
+import { MIRRORS_LEVEL } from '@kvstore/state-machine';
 import { crash } from '@kvstore/std';
 import { ClientDecorator } from './client-decorator.ts';
 import { RoleGate } from './role-gate.ts';
@@ -14,10 +15,15 @@ import { RoleReads } from './role-reads.ts';
 export class PeerlessRegion extends ClientDecorator implements KvCluster, FeatureWorker {
   readonly #client: KvCluster;
   readonly #gate: KvCluster;
+  readonly #roles: RoleReads;
+  readonly #isAlone: boolean;
   #role: 'unknown' | 'asking' | 'primary' | 'other' = 'unknown';
 
-  constructor(client: KvCluster) {
+  /** `isAlone`: no other process works on this store, so none can be too old for the query. */
+  constructor(client: KvCluster, isAlone: boolean) {
     super(client);
+    this.#isAlone = isAlone;
+    this.#roles = new RoleReads(client);
     this.#client = client;
     this.#gate = new RoleGate(client, {
       polledState: () => undefined,
@@ -50,6 +56,8 @@ export class PeerlessRegion extends ClientDecorator implements KvCluster, Featur
 
   #reader(): KvCluster {
     if (this.#role === 'primary') return this.#client;
+    // Below this level every store is a primary, and a cluster cannot be asked for its role.
+    if (!this.#isAlone && this.featureLevel < MIRRORS_LEVEL) return this.#client;
     if (this.#role === 'unknown') this.#readRole().catch(crash);
     return this.#gate;
   }
@@ -57,7 +65,7 @@ export class PeerlessRegion extends ClientDecorator implements KvCluster, Featur
   /** The read is linearizable, because a storage that replays its log may show an earlier role. */
   async #readRole(): Promise<void> {
     this.#role = 'asking';
-    const answer = await new RoleReads(this.#client).read('linearizable', Limits.timeoutMsDefault);
+    const answer = await this.#roles.read('linearizable', Limits.timeoutMsDefault);
     if (this.#role !== 'asking') return;
     if (isFailure(answer)) this.#role = 'unknown';
     else this.#role = answer.result.role === 'primary' ? 'primary' : 'other';

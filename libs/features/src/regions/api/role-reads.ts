@@ -4,6 +4,7 @@
  * Invariant: the query that answers a call is sent after that call. All calls of one turn of the
  * event loop share it, and it shares its round at the leader with the reads of that turn.
  */
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { setImmediate as endOfTurn } from 'node:timers/promises';
 import type { Consistency, KvCluster, QueryAnswer } from '@kvstore/cluster-client';
 
@@ -20,6 +21,8 @@ type Level = Exclude<Consistency['kind'], 'session'>;
 
 export class RoleReads {
   readonly #client: Pick<KvCluster, 'query'>;
+  /** A shared query belongs to the trace of no request. */
+  readonly #outsideRequests = AsyncLocalStorage.snapshot();
   readonly #batches: Partial<Record<Level, Batch | undefined>> = {};
 
   constructor(client: Pick<KvCluster, 'query'>) {
@@ -39,6 +42,6 @@ export class RoleReads {
     this.#batches[level] = undefined;
     // `replacesGet` keeps the limit on waiting queries from refusing the reads of single keys.
     const options = { consistency: { kind: level }, minRevision: undefined, replacesGet: true };
-    return this.#client.query(ROLE_QUERY, options, timeoutMs);
+    return this.#outsideRequests(() => this.#client.query(ROLE_QUERY, options, timeoutMs));
   }
 }
