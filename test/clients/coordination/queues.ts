@@ -359,6 +359,40 @@ export function testQueues({ connect, connectLosingAnswerTo }: Clients): void {
     expect([...attempts.values()]).toEqual([3, 3, 3]);
   });
 
+  test('on a full store, complete waits for space, and a job that is refused keeps its attempt', async () => {
+    const refusalsLeft = new Map([
+      ['result-1', 1],
+      ['result-2', Infinity],
+    ]);
+    const kv = connect({
+      fetch: async (url, request) => {
+        const [key = ''] =
+          /result-\d/.exec(typeof request.body === 'string' ? request.body : '') ?? [];
+        const left = refusalsLeft.get(key) ?? 0;
+        if (left === 0) return fetch(url, request);
+        refusalsLeft.set(key, left - 1);
+        const problem = { code: 'UNAVAILABLE', reason: 'store-full', retryable: true };
+        const headers = { 'content-type': 'application/problem+json' };
+        return Response.json(problem, { status: 503, headers });
+      },
+    });
+    const queue = kv.queue<number>('q');
+    const runs: string[] = [];
+    const handle = async ({ data, attempt, complete }: Job<number>) => {
+      runs.push(`job ${data}, attempt ${attempt}`);
+      await complete((tx) => tx.put(`result-${data}`, true));
+    };
+    await queue.add(1);
+    await queue.add(2);
+    const first = await queue.work(handle, { ...OPTIONS, attempts: 1 });
+    await eventually('the second job runs', () => runs.length === 2);
+    await first.stop();
+    refusalsLeft.clear();
+    await queue.work(handle, { ...OPTIONS, attempts: 1 });
+    await untilCounts(queue);
+    expect(runs).toEqual(['job 1, attempt 1', 'job 2, attempt 1', 'job 2, attempt 1']);
+  });
+
   test('bad input is refused', async () => {
     const kv = connect();
     const queue = kv.queue('q');

@@ -57,7 +57,7 @@ onEachShape('a trial restore is left out, and the status says so', async (shape)
   mkdirSync(join(store.path, 'backups'));
   await store.start({ ...SMALL_FILES, KVSTORE_BACKUP_FOLDER: join(store.path, 'backups') });
   const expectUndisturbed = await store.startBystander();
-  await write(store.kv, 85);
+  await write(store.kv, shape.isShared ? 98 : 85);
   await store.succeed('backup', 'now');
   await store.untilWarning(/the trial restore of the backup .* needs about .*no key is compared/);
   expect(await store.refusal()).toBe('');
@@ -74,7 +74,7 @@ test(
     mkdirSync(folder);
     await store.start({ ...SMALL_FILES, KVSTORE_BACKUP_FOLDER: folder });
     // The archived log takes as much again.
-    await write(store.kv, 42);
+    await write(store.kv, 48);
     await eventually('a backup is refused', async () =>
       /the backup needs about/.test((await store.run('backup', 'now')).output),
     );

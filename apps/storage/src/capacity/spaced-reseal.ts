@@ -33,6 +33,8 @@ export class SpacedReseal implements EncryptableData {
     const { store, encryptedFiles } = this.#opened;
     const shortage = shortageOf(store.resealBytes, await this.#measureRoom());
     if (shortage !== undefined) {
+      // Compactions see what was deleted only after a flush. A failure is reported by the engine.
+      store.flush().catch(() => undefined);
       const remedy = 'Delete keys and run `kvstore compact`, or enlarge the disk';
       throw new Error(`${describeShortage(WORK.name, shortage)}. ${remedy}`);
     }
