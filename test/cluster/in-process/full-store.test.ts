@@ -106,7 +106,7 @@ test('the build of an index pauses on every replica while writes are refused', a
   await answerTo({
     ...addIndex('tags', ['each:/tags'], { prefix: 'doc/' }),
     ...ORIGIN,
-  } as WriteRequest);
+  });
   await setLevel(SpaceLevel.low);
   // Each expiry takes an entry without commands, which would be a step of the build.
   const expireLease = async (): Promise<void> => {

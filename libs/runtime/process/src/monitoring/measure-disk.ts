@@ -1,5 +1,4 @@
 /** Measures the volume of a directory, and what the directory takes of it. */
-import { execFile } from 'node:child_process';
 import type { StatsFs } from 'node:fs';
 import { lstat, readdir, stat, statfs } from 'node:fs/promises';
 import { hostname } from 'node:os';
@@ -55,6 +54,7 @@ export class Volume {
   }
 
   async #askDf(blocks: number): Promise<number | undefined> {
+    const { execFile } = await import('node:child_process');
     const { stdout = '' } = await promisify(execFile)('df', ['-Pk', this.#path], {
       timeout: DF_TIMEOUT_MS,
     }).catch(() => ({ stdout: undefined }));
