@@ -144,7 +144,7 @@ export class ActiveModel implements Model {
   /** Joins the regions again as the manual describes. */
   async #joinAgain(emptied: ModelSite): Promise<void> {
     this.#link(true);
-    for (const { region } of this.#sites) await region.call('DELETE', PATH);
+    for (const { region } of this.#sites) await region.call('DELETE', `${PATH}?discard=true`);
     await emptied.region.call('DELETE', 'keys?prefix=k/');
     await this.#add();
     this.#written.clear();
