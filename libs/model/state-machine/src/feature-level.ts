@@ -42,6 +42,7 @@
  *       Commit b06a07b4.
  *   32. An `add` operation stores its sum as JSON.
  *       A leader that is short of disk space pauses the builds of indexes.
+ *       The puts of a transaction keep the versions and times that a restore gives them.
  */
 export const FEATURE_LEVEL = 32;
 
@@ -58,7 +59,7 @@ export const LEVEL_FEATURES = {
   29: 'indexes with create_revision',
   30: 'quotas for each folder',
   31: 'restores and mirrors that keep create_revision',
-  32: 'counters that are JSON, and index builds that pause on a full disk',
+  32: 'counters that are JSON, index builds that pause on a full disk, and restored jobs that keep their versions',
 } satisfies Record<number, string> & Record<typeof FEATURE_LEVEL, string>;
 
 export const NESTED_TRANSACTIONS_LEVEL = 17;
@@ -76,6 +77,7 @@ export const WORK_LIMIT_LEVEL = 25;
 export const RESTORED_METADATA_LEVEL = 26;
 export const LIVE_SCANS_LEVEL = 27;
 export const KEPT_CREATION_LEVEL = 31;
+export const RESTORED_TRANSACTIONS_LEVEL = 32;
 export const JSON_COUNTERS_LEVEL = 32;
 /** From this level on, every gateway reads a cursor that names the run of its pull sink. */
 export const SINK_RUNS_LEVEL = 32;

@@ -20,7 +20,11 @@ import {
   writeInteger,
   writeExtras,
 } from '../commands/wire-fields.ts';
-import { TRANSACTION_UPLOADS_LEVEL, PATCH_LEVEL } from '../feature-level.ts';
+import {
+  TRANSACTION_UPLOADS_LEVEL,
+  PATCH_LEVEL,
+  RESTORED_TRANSACTIONS_LEVEL,
+} from '../feature-level.ts';
 import { STAMPS_LEVEL } from '../records/stamps.ts';
 import { type UploadReader, writeUploaded } from '../uploads/uploaded-values.ts';
 import { isExpiringAdd, type Operation, putOperation } from './operation.ts';
@@ -47,6 +51,8 @@ export function levelOfOperations(operations: readonly Operation[]): number {
   for (const each of operations) {
     if (isExpiringAdd(each)) return PATCH_LEVEL;
     if (each.kind !== 'put') continue;
+    // Only a restore sets this, and its transactions have no additions.
+    if (each.restored !== undefined) return RESTORED_TRANSACTIONS_LEVEL;
     if (each.uploaded !== undefined) level = TRANSACTION_UPLOADS_LEVEL;
     level = Math.max(level, each.isStamped ? STAMPS_LEVEL : contentLevel(each));
   }
@@ -99,8 +105,11 @@ export function readOperation(
     return { kind: 'add', key, by: readInteger(reader), ttlMs: reader.u64() };
   }
   switch (kind) {
-    case OperationKind.put:
-      return putOperation(key, readExtras(reader, readContent(reader), level));
+    case OperationKind.put: {
+      const content = readExtras(reader, readContent(reader), level);
+      const isRestored = content.restored !== undefined && level >= RESTORED_TRANSACTIONS_LEVEL;
+      return isRestored ? { kind: 'put', key, ...content } : putOperation(key, content);
+    }
     case OperationKind.delete:
       return { kind: 'delete', key };
     case OperationKind.get:
