@@ -88,22 +88,28 @@ test('a rollback of one prefix puts its keys back among the others', async () =>
   expect(await orderWithNewKey(node)).toBe('zlabc');
 });
 
-test('a cluster in use that is behind the backup warns that the order is lost', async () => {
+test('a cluster in use that is behind the backup refuses to lose the order of its index', async () => {
   const { node, time } = await startChat();
   const { cluster_id: from = '' } = await clientOf(node).call('Status', {});
   await node.stop();
   const other = await start('other');
   await clientOf(other).put('own', '');
-  const output = await restoreInto(other, '--from', from, '--time', time, '--prefix', 'chat/');
-  expect(output).toMatch(
+  const restore = () => restoreInto(other, '--from', from, '--time', time, '--prefix', 'chat/');
+  await clientOf(other).addIndex('created', INDEX);
+  await expect(restore()).rejects.toThrow(
+    /Nothing was changed: the index created .* order of creation/,
+  );
+  await clientOf(other).call('IndexRemove', { name: 'created' });
+  expect(await restore()).toMatch(
     /order of creation was not kept, so the index created .* restore into a new cluster/,
   );
 });
 
 test('with the level held, a restore says that the order waits for the level', async () => {
   const { node, time } = await startChat(HELD);
-  const waits = `Keeping it needs feature level ${KEPT_CREATION_LEVEL}`;
-  expect(await restoreInto(node, '--time', time, '--replace', '--all')).toContain(waits);
+  const waits = 'The feature level is too low to keep it';
+  await clientOf(node).delete('chat/l');
+  await expect(restoreInto(node, '--time', time, '--replace', '--all')).rejects.toThrow(waits);
   await node.stop();
 
   expect(await restoreFromFiles('held', time, HELD)).toContain(waits);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually, longTest } from '@kvstore/testing';
 import { ClusterProcess, eachLayout } from '../support/cluster-process.ts';
-import { backupCommand } from '../support/command-line.ts';
+import { backupCommand, runCli } from '../support/command-line.ts';
 import { NodeProcess } from '../support/node-process.ts';
 import { webhookReceiver } from '../support/peers/sink-receiver.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
@@ -175,6 +175,40 @@ longTest()(
   },
 );
 
+longTest()(
+  'a cancelled restore marks the store and its backups, until it is run again',
+  async () => {
+    const old = await start('old');
+    const values = Buffer.alloc(200_000, 'x');
+    for (let n = 0; n < 400; n++) await fetch(old.url(`k/${n}`), { method: 'PUT', body: values });
+    expect(backup(old, 'now').status).toBe(0);
+    await old.stop();
+
+    const node = await start('new');
+    const kv = new KvClient(node.rest, { timeout: '60s' });
+    expect(backup(node, 'restore', '--dry-run').rows).toMatchObject([{ written_keys: 400 }]);
+    const started = kv.call('Restore', {});
+    await eventually('some keys are there', async () => (await kv.count('k/')) > 0);
+    await kv.call('RestoreCancel', {});
+    await started;
+    expect(backup(node, 'cancel').rows).toMatchObject([
+      { restore: { trouble: { code: 'CANCELLED' } }, unfinished_restores: [expect.any(String)] },
+    ]);
+    expect(backup(node, 'now').rows).toMatchObject([{ half_restored: true }]);
+    const { cluster_id: id = '' } = await kv.call('Status', {});
+    const flags = ['--data-dir', join(directory.path, 'files'), '--backup-folder', folder];
+    const fromFiles = await runCli(['restore', '--from', id, ...flags], {
+      env: { KVSTORE_BACKUP_KEY: KEY },
+    });
+    expect(fromFiles.stderr).toMatch(/half restored.*--from .* --revision 400.*HALF_RESTORED/);
+
+    const missing = 400 - (await kv.count('k/'));
+    expect(backup(node, 'restore').rows).toMatchObject([{ keys: 400, written_keys: missing }]);
+    expect(backup(node, 'now').rows).toMatchObject([{ half_restored: false }]);
+    await node.stop();
+  },
+);
+
 longTest()('a restore goes on after its process was killed', async () => {
   const old = await start('old');
   const values = Buffer.alloc(200_000, 'x');
@@ -288,6 +322,7 @@ test('a protected store comes back protected, with its settings, and a lock stay
     code: 'QUOTA_EXCEEDED',
     retryable: false,
   });
+  await kv.namespace('two').delete('k');
   const again = ['--namespace', 'two', '--prefix', 'k', '--replace', ...from, ...asAnn];
   expect(backup(node, 'restore', ...again).stderr).toMatch(
     /Nothing was changed: the namespace two would have 2 bytes, and its quota allows 1/,
@@ -381,7 +416,7 @@ longTest()('a wrong key harms nothing', async () => {
   await node.stop();
 });
 
-longTest()('a restore pauses a running sink before it removes the keys', async () => {
+longTest()('a restore pauses a running sink before it deletes a key', async () => {
   const receiver = await webhookReceiver(directory.path);
   try {
     const destinations = JSON.stringify([{ name: 'out', ...receiver.destination }]);
@@ -390,8 +425,9 @@ longTest()('a restore pauses a running sink before it removes the keys', async (
     await kv.call('SinkAdd', { name: 'search', destination: 'out' });
     for (const namespace of ['a', 'b', 'c']) await kv.namespace(namespace).put('k', 'v');
     await eventually('the puts arrive', async () => (await receiver.received()).length >= 3);
-    expect(backup(node, 'now').status).toBe(0);
-    expect(backup(node, 'restore', '--replace', '--all').stderr).toContain(
+    const [{ id }] = backup(node, 'now').rows as [Restored & { readonly id: string }];
+    await kv.put('later', 'v');
+    expect(backup(node, 'restore', '--backup', id, '--replace', '--all').stderr).toContain(
       'sinks are paused: search',
     );
     await kv.call('SinkResume', { name: 'search', resync: true });

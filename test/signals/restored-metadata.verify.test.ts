@@ -58,6 +58,7 @@ test('keys keep their versions and times, and replace live ones with a version a
   const withVersions = (...versions: number[]) =>
     expected.map((key, n) => ({ ...key, version: versions[n] }));
   expect(await metadataOf(running.kv)).toEqual(withVersions(3, 5));
-  await run(...restore, '--replace', '--prefix', 'small');
-  expect(await metadataOf(running.kv)).toEqual(withVersions(3, 6));
+  await running.kv.put('small', 'later');
+  await run(...restore, '--replace', '--namespace', 'default');
+  expect(await metadataOf(running.kv)).toEqual(withVersions(3, 7));
 });

@@ -12,7 +12,7 @@ const idle = { lag: { ms: 0, entries: 0 } } as BackupState;
 function opened(service: object): OpenedService {
   return {
     service,
-    restores: {},
+    restores: { isRunning: true },
     targetName: 's3://backups',
     clusterTag: 1,
   } as unknown as OpenedService;

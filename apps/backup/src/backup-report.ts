@@ -11,6 +11,7 @@ import type {
   BackupAnswer,
   BackupEntry,
   BackupHealth,
+  BackupRequest,
   BackupTrouble,
   DestinationTrouble,
 } from '@kvstore/contract';
@@ -43,14 +44,13 @@ export async function answerBackupRequest(
   if (request.kind === 'make') service.make().catch(() => undefined);
   if (request.kind === 'verify') service.verify(request.id).catch(() => undefined);
   if (request.kind === 'verify-all') service.verifyAll().catch(crash);
-  const refused =
-    request.kind === 'restore'
-      ? await restores.restore(request).then(() => undefined, toErrorReport)
-      : undefined;
+  const refused = await changeRestores(restores, request).then(() => undefined, toErrorReport);
   // A job may finish while the backups are being listed, and its result may then be missing from
   // the list. So note the running job beforehand, and still report it as running.
   const { running: runningBefore } = service.state;
-  const isRestoreRequest = request.kind === 'restore' || request.kind === 'restore-state';
+  const isRestoreRequest = request.kind.startsWith('restore');
+  // The mark of the running restore is no news.
+  const unfinishedRestores = restores.isRunning ? [] : await restores.unfinished();
   const listOrError = isRestoreRequest ? EMPTY_LIST : await service.list().catch(toErrorReport);
   const {
     running: runningAfter,
@@ -78,6 +78,8 @@ export async function answerBackupRequest(
     nextAt: nextAtMs === undefined ? undefined : toIsoTime(nextAtMs),
     archiveLagMs: archived === undefined ? undefined : lag.ms,
     restore: restores.state,
+    preview: restores.preview,
+    unfinishedRestores,
     refused,
     health: health && toHealthReport(health),
     isVerifyingAll,
@@ -92,6 +94,12 @@ export async function answerBackupRequest(
     },
     trouble: listingTrouble ?? (knownError && toErrorReport(knownError)),
   };
+}
+
+async function changeRestores(restores: OpenedService['restores'], request: BackupRequest) {
+  if (request.kind === 'restore-cancel') await restores.cancel(request);
+  if (request.kind === 'restore' || request.kind === 'restore-preview')
+    await restores.restore(request);
 }
 
 /**
@@ -109,7 +117,7 @@ export function destinationTrouble({
 }
 
 function toBackupEntry(
-  { id, time, revision, files, keyId, verified }: BackupRecord,
+  { id, time, revision, files, keyId, verified, isHalfRestored }: BackupRecord,
   health: HealthState | undefined,
 ): BackupEntry {
   return {
@@ -123,6 +131,7 @@ function toBackupEntry(
     // the cluster.
     isVerifiedByFiles: verified?.how === 'read',
     isDamaged: health?.damagedBackups.includes(id),
+    isHalfRestored,
   };
 }
 

@@ -3,5 +3,6 @@ import type { OwnWork, RestoreState } from '@kvstore/contract';
 
 export function restoreWork(state: RestoreState | undefined): readonly OwnWork[] {
   if (state === undefined || state.phase === 'done' || state.phase === 'failed') return [];
-  return [{ name: 'a restore', remedy: '`kvstore backup list` shows its progress.' }];
+  const remedy = '`kvstore backup list` shows its progress, and `kvstore backup cancel` stops it.';
+  return [{ name: 'a restore', isAlwaysShown: true, remedy }];
 }

@@ -161,6 +161,7 @@ export async function openService(
       keyring: context.keyring,
       roomBytes:
         'folder' in settings.target ? folderRoom(admin, settings.target.folder) : undefined,
+      isHalfRestored: async () => (await restores.unfinished()).length > 0,
     }),
     schedule,
     retention,
@@ -173,7 +174,7 @@ export async function openService(
         ? undefined
         : (backup, repository) => trials.verify(backup, repository, sampleRate),
   });
-  const restores = new RestoreService({
+  const restores: RestoreService = new RestoreService({
     features: APPLY_FEATURES,
     ...jobOptions,
     target,
@@ -187,6 +188,7 @@ export async function openService(
     keys: settings.keys,
     isEncrypted: context.keyring !== undefined,
     folder: join(context.dataPath, 'restore'),
+    room,
   });
   await restores.load();
   const reports = reportWork(

@@ -45,9 +45,14 @@ export type BackupErrorCode =
   | 'SEVERAL_CLUSTERS'
   /** The range to be restored already has keys in the cluster. */
   | 'NOT_EMPTY'
+  /** The job would take disk space that the store needs. */
+  | 'NO_SPACE'
+  /** The state to restore is that of an unfinished restore. */
+  | 'HALF_RESTORED'
+  | 'CANCELLED'
   /** A restore is already running. */
   | 'BUSY'
-  /** Restored keys differ from the backup: clients have written meanwhile. */
+  /** Some keys were not restored, because clients have written to them meanwhile. */
   | 'CHANGED'
   /** The cluster does not accept what a restore writes. */
   | 'REFUSED';

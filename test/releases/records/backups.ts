@@ -13,7 +13,7 @@ interface Backups {
  * Lists the backups, with credentials if the store asks for them, because a restore brings users
  * while it runs.
  */
-async function backups(rest: string): Promise<Backups> {
+export async function backups(rest: string): Promise<Backups> {
   const open = await call(rest, 'admin/backups', { login: null });
   return (await (open.status === 401 ? await call(rest, 'admin/backups') : open).json()) as Backups;
 }

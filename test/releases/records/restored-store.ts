@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { NodeProcess } from '../../support/node-process.ts';
-import { backUp, restore } from './backups.ts';
+import { backUp, backups, restore } from './backups.ts';
 import { type Answer, answerOf, type Answers, call, senderTo } from './every-record.ts';
 
 const KEYS = ['from-files', 'in-segments', 'in-log'];
@@ -32,11 +32,17 @@ export async function recordRestoredStore(programs: string, dataDir: string): Pr
   mkdirSync(env.KVSTORE_BACKUP_FOLDER);
   node = await NodeProcess.start({ dataDir, program, env });
   await backUp(node.rest);
-  await restore(node.rest, { prefix: 'in-segments', replace: true });
+  const { backups: [newest] = [] } = await backups(node.rest);
+  // A restore writes only the keys that differ.
+  const rollBack = async (key: string): Promise<void> => {
+    await senderTo(node.rest)('PUT', `keys/${key}`, { body: 'wrong', login: null });
+    await restore(node.rest, { prefix: key, replace: true, backup: newest?.id });
+  };
+  await rollBack('in-segments');
   await node.stop();
 
   node = await NodeProcess.start({ dataDir, program, env });
-  await restore(node.rest, { prefix: 'in-log', replace: true });
+  await rollBack('in-log');
   const answers = await readRestoredStore(node.rest);
   await node.kill();
   rmSync(scratch, { recursive: true });

@@ -29,7 +29,8 @@ export function listText(clusters: readonly RestorableCluster[]): string {
     `--from ${id}  the cluster ${name}${writer === undefined ? '' : `, written at ${writer}`}`,
     ...ranges.flatMap((range, index) => rangeLines(range, ranges[index + 1])),
     ...backups.map(
-      (backup) => `  --backup ${backup.id}  made at ${backup.time}, revision ${backup.revision}`,
+      (backup) =>
+        `  --backup ${backup.id}  made at ${backup.time}, revision ${backup.revision}${backup.isHalfRestored === true ? ', half restored' : ''}`,
     ),
   ]);
   return `${lines.join('\n')}\n`;

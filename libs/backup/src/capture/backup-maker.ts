@@ -26,6 +26,8 @@ export interface BackupMakerOptions extends Pick<
    * announcement (its periodic commit broadcast) may be older than the last write.
    */
   readonly fetchCommitIndex: () => Promise<number>;
+  /** Whether a restore is unfinished. None runs while a backup is made. */
+  readonly isHalfRestored?: () => Promise<boolean>;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly cluster: BackupRecord['cluster'];
@@ -136,6 +138,7 @@ export class BackupMaker {
   ): Promise<MadeBackup | ReceiveOutcome> {
     const { clock, cluster, clusterTag, version, keyring } = this.#options;
     const { bus, frames, subjects, pulls, latestAnnouncement } = this.#options;
+    const isHalfRestored = await this.#options.isHalfRestored?.();
     const timeMs = this.#nextBackupTimeMs(clock.wallMs());
     const upload = new SnapshotUpload(repository, timeMs, keyring);
     // Reuse the class that storages use to fetch snapshots. The upload plays the part of an empty
@@ -162,7 +165,13 @@ export class BackupMaker {
       }
       const { sentBytes, ...snapshot } = uploaded;
       const time = new Date(timeMs).toISOString();
-      const record: BackupRecord = { ...snapshot, cluster, version, time };
+      const record: BackupRecord = {
+        ...snapshot,
+        cluster,
+        version,
+        time,
+        ...(isHalfRestored && { isHalfRestored }),
+      };
       await repository.writeAbout({ name: cluster.name, version });
       await repository.backups.finish(record);
       return { record, sentBytes };

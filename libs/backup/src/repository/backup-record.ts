@@ -46,6 +46,8 @@ export interface BackupRecord {
    * encrypted.
    */
   readonly keyId?: string | undefined;
+  /** Set if a restore into the cluster was unfinished. */
+  readonly isHalfRestored?: boolean | undefined;
   readonly verified?: Verification | undefined;
 }
 
@@ -70,6 +72,7 @@ export const recordSchema: z.ZodType<BackupRecord> = z.looseObject({
   manifest: sha256,
   files: z.array(z.looseObject({ sha256, bytes: count })),
   keyId: z.string().optional(),
+  isHalfRestored: z.boolean().optional(),
   verified: z.looseObject({ time, how: z.string() }).optional(),
 });
 

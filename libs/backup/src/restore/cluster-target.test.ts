@@ -8,7 +8,7 @@ import {
   quotaId,
 } from '@kvstore/features/quotas/apply';
 import type { FoundDefinition } from '@kvstore/state-machine';
-import { crc32c, encodeUtf8, logTimeMs, type NodeId, revision } from '@kvstore/std';
+import { crc32c, encodeUtf8, logTimeMs, type NodeId } from '@kvstore/std';
 import {
   eventually,
   LocalCluster,
@@ -18,12 +18,10 @@ import {
   realClock,
   realTimers,
 } from '@kvstore/testing';
-import { differenceOf } from '../scratch/compare.ts';
-import type { RestorableValue, LiveKey } from '../scratch/live-keys.ts';
+import { areEqualValues } from '../scratch/compare.ts';
+import type { LiveKey } from '../scratch/live-keys.ts';
 import { ClusterTarget } from './cluster-target.ts';
-import { readEntry, RESTORE_ORIGIN, write } from './cluster-writes.ts';
-import { compareKeys } from './compare-keys.ts';
-import { copyKeys } from './copy-keys.ts';
+import { inOrder } from './changes/in-order.ts';
 import { KeyRefusedError } from './restore-target.ts';
 import { Retrier } from './retry.ts';
 
@@ -77,10 +75,20 @@ function keyOf(n: number, endMs: number): LiveKey {
   };
 }
 
+/** Returns false unless the key has the revision `expected`. */
+function put(restored: LiveKey, expected = 0): Promise<boolean> {
+  const { namespace, key } = restored;
+  const writes = [{ key, action: 'put', revision: expected, restored }] as const;
+  return target.commit({ namespace, writes, inlineBytes: 0, keepsCreation: true });
+}
+
 test('a store is new until a user writes to it, even if the key is deleted again', async () => {
   const putAndDelete = async (namespace: string): Promise<void> => {
-    await target.put({ ...keyOf(1, 0), namespace });
-    await target.remove({ namespace }, () => undefined);
+    const { key } = keyOf(1, 0);
+    await put({ ...keyOf(1, 0), namespace });
+    const { modRevision } = (await target.read(namespace, key))!;
+    const writes = [{ key, action: 'delete', revision: modRevision, restored: undefined }] as const;
+    await target.commit({ namespace, writes, inlineBytes: 0, keepsCreation: true });
   };
   expect(await target.isNew()).toBe(true);
   await putAndDelete(ETCD_PORT_NAMESPACE);
@@ -95,99 +103,38 @@ test('keys are restored with all their attributes, even if the leader is lost me
   const keys = async function* () {
     for (let n = 0; n < KEYS; n++) yield keyOf(n, endMs);
   };
-  const nowMs = realClock.wallMs;
-  const held = new Set<string>();
-  let stopped: NodeId | undefined;
-  const copied = await copyKeys(keys(), {
-    target,
-    nowMs,
-    blockedByLease: held,
-    earlierProgress: { restored: 0, expired: 0 },
-    onCopied: async ({ restored }) => {
-      if (restored < KEYS / 3 || stopped !== undefined) return;
-      stopped = cluster.leader;
-      if (stopped !== undefined) await cluster.stop(stopped);
-    },
-  });
+  let [written, stopped]: [number, NodeId | undefined] = [0, undefined];
+  for await (const _ of inOrder(
+    keys(),
+    ({ bytes }) => bytes,
+    (key) => put(key),
+  )) {
+    if (++written < KEYS / 3 || stopped !== undefined) continue;
+    stopped = cluster.leader;
+    if (stopped !== undefined) await cluster.stop(stopped);
+  }
   expect(stopped).toBeDefined();
-  expect(copied).toEqual({ restored: KEYS, expired: 0 });
-  const compared = await compareKeys(keys(), {
-    target,
-    nowMs,
-    blockedByLease: held,
-    onCompared: () => undefined,
-  });
-  expect(compared).toEqual({ equal: KEYS, differing: 0, example: undefined });
-});
-
-test('a key keeps its version and times, also if it is written a second time', async () => {
-  for (const key of [keyOf(2, 0), keyOf(50, 0)]) {
-    const { version, createdAt, updatedAt } = key;
-    await target.put(key);
-    expect(await readEntry(client, key)).toMatchObject({ version, createdAt, updatedAt });
+  for await (const { namespace, key, value, bytes: _, checksum: __, ...attributes } of keys()) {
+    const found = (await target.read(namespace, key))!;
+    expect({ contentEncoding: undefined, ...found }).toMatchObject(attributes);
+    const stored = found.chunks ? target.chunksOf(found.chunks) : found.value;
+    expect(await areEqualValues(value, stored)).toBe(true);
   }
 });
 
-test('ranges are counted and removed, and only an empty cluster skips revisions', async () => {
-  const prefix = encodeUtf8('k/00');
+test('ranges are counted, and a key with another revision is not replaced', async () => {
   expect(await target.count({})).toBe(KEYS);
   expect(await target.count({ namespace: 'a' })).toBe(KEYS / 3);
-  expect(await target.count({ namespace: 'a', prefix })).toBe(34);
-  let removed = 0;
-  await target.remove({ namespace: 'a', prefix }, (keys) => (removed += keys));
-  expect(removed).toBe(34);
-  expect(await target.count({})).toBe(KEYS - 34);
-
-  const to = revision(1_000_000);
-  expect(await target.advanceRevision(to)).toBe(false);
-  await target.remove({}, () => undefined);
-  expect(await target.count({})).toBe(0);
-  expect(await target.isNew()).toBe(false);
-  expect(await target.advanceRevision(to)).toBe(true);
-  // An interrupted restore repeats this call.
-  expect(await target.advanceRevision(to)).toBe(true);
-  expect(await target.revision()).toBe(to);
-});
-
-test('keys of a live lease are neither removed nor replaced, and other keys are', async () => {
-  const endMs = realClock.wallMs() + 10 * MINUTE;
-  const origin = { ...RESTORE_ORIGIN, namespace: 'b' };
-  const grant = { kind: 'lease-grant', ...origin, ttlMs: 10 * MINUTE } as const;
-  const { lease } = await write(client, grant, 'leased');
-  // A small value, a large one, and one with a time to live.
-  const [locks, others] = [
-    [1, 50, 11],
-    [2, 100, 22],
-  ].map((numbers) => numbers.map((n) => keyOf(n, endMs))) as [LiveKey[], LiveKey[]];
-  const content = { value: encodeUtf8('mine'), contentType: '', tags: [], ttlMs: undefined };
-  const put = { kind: 'put', ...origin, ...content, conditions: [] } as const;
-  for (const { key } of locks) await write(client, { ...put, key, lease }, 'put');
-  for (const { key } of others) await write(client, { ...put, key }, 'put');
-  const heldNow = () => Promise.all(locks.map((lock) => readEntry(client, lock)));
-  const before = await heldNow();
-
-  for (const key of locks) expect(await target.put(key)).toBe(false);
-  for (const key of others) {
-    expect(await target.put(key)).toBe(true);
-    expect(
-      await differenceOf({ ...key, expiresAt: undefined }, await withoutEnd(key)),
-    ).toBeUndefined();
+  expect(await target.count({ namespace: 'a', prefix: encodeUtf8('k/00') })).toBe(34);
+  for (const key of [keyOf(2, 0), keyOf(50, 0)]) {
+    const { modRevision } = (await target.read(key.namespace, key.key))!;
+    expect([await put(key), await put(key, modRevision + 1), await put(key, modRevision)]).toEqual([
+      false,
+      false,
+      true,
+    ]);
   }
-  // More keys than fit in one transaction, both by count and by size.
-  const long = (n: number) => encodeUtf8(`${n}`.padEnd(n < 200 ? 1_024 : 4, '.'));
-  await Promise.all(
-    Array.from({ length: 800 }, (_, n) => write(client, { ...put, key: long(n) }, 'put')),
-  );
-  expect(await target.remove({}, () => undefined)).toBe(locks.length);
-  expect(await target.count({})).toBe(locks.length);
-  await target.advanceRevision(revision(2_000_000));
-  expect(await heldNow()).toEqual(before);
 });
-
-async function withoutEnd(key: LiveKey): Promise<RestorableValue | undefined> {
-  const found = await target.read(key);
-  return found && { ...found, expiresAt: undefined };
-}
 
 test('an existing definition is kept, and a cluster that is held at an older feature level accepts none', async () => {
   const definition = (keys: number): FoundDefinition => ({
@@ -204,7 +151,7 @@ test('an existing definition is kept, and a cluster that is held at an older fea
   ]);
 
   const held = async () => failure('UNAVAILABLE', 'Upgrade node-2.');
-  const calls = { write: held, query: held, get: held, advanceRevision: held };
+  const calls = { write: held, query: held, get: held };
   const older = new ClusterTarget({
     client: {
       ...calls,
@@ -215,15 +162,14 @@ test('an existing definition is kept, and a cluster that is held at an older fea
     clock: realClock,
     retrier: new Retrier({ clock: realClock, timers: realTimers, signal: stopping.signal }),
   });
-  expect(await older.skipAhead(revision(9), 9)).toBe(false);
   expect(await older.definitions(QUOTA_KIND)).toEqual([]);
   expect(await older.addDefinition(definition(1))).toBe('Upgrade node-2.');
 });
 
 test('a quota refuses a single key, small or large', async () => {
-  const put = (n: number) => target.put({ ...keyOf(n, 0), namespace: 'limited' });
-  await put(1);
-  for (const n of [2, 50]) await expect(put(n)).rejects.toBeInstanceOf(KeyRefusedError);
+  const limited = (n: number) => put({ ...keyOf(n, 0), namespace: 'limited' });
+  await limited(1);
+  for (const n of [2, 50]) await expect(limited(n)).rejects.toBeInstanceOf(KeyRefusedError);
 });
 
 test('stopping the service ends its pending waits', async () => {

@@ -5,54 +5,42 @@
  * The last argument of `write` and `writeIf`, such as 'retained', is the kind of outcome that the
  * command is expected to have. `writeIf` resolves to undefined if the command's condition fails.
  *
- * Processes of an older version may hold the cluster at a feature level that lacks a command.
- * Most methods check that with `#isHeldBelowLevel`, and then skip the command or use a fallback.
+ * Processes of an older version, or `feature_level_limit`, may hold the cluster at a feature level
+ * that lacks a command. `#isHeldBelowLevel` checks that.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Definitions, type KvEntry, needsUpgrade } from '@kvstore/cluster-client';
+import { Definitions, needsUpgrade } from '@kvstore/cluster-client';
 import { ETCD_PORT_NAMESPACE, isFailure } from '@kvstore/contract';
 import {
   type Change,
-  type Condition,
+  type Chunks,
   type DefinitionId,
   type FoundDefinition,
-  ID_BASE_LEVEL,
   KEPT_CREATION_LEVEL,
-  MIRRORS_LEVEL,
   type NamespaceCount,
   type NamespacesResult,
-  type PutOutcome,
   type RangeResult,
-  RESTORED_METADATA_LEVEL,
+  RESTORED_TRANSACTIONS_LEVEL,
   type RestorePause,
   type RetentionRule,
-  type WriteRequest,
 } from '@kvstore/state-machine';
 import { type Clock, type Revision, revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
-import { latestReader } from '../scratch/cluster-reader.ts';
 import { countQuery } from '../scratch/count-live.ts';
-import type { RestorableValue, KeySelection, LiveKey } from '../scratch/live-keys.ts';
+import type { KeySelection } from '../scratch/live-keys.ts';
+import { commitKey, commitTransaction } from './cluster-commits.ts';
 import {
-  tryAdvanceRevision,
   queryCluster,
   type ClusterCalls,
   readEntry,
   RESTORE_ORIGIN,
-  removeUnleased,
   retainedChanges,
   TIMEOUT_MS,
   unavailableError,
-  uploadValue,
   write,
   writeIf,
 } from './cluster-writes.ts';
-import {
-  EXPIRY_TOLERANCE_MS,
-  type ExistingKey,
-  type ExistingVersion,
-  type RestoreTarget,
-} from './restore-target.ts';
+import type { Commit, ExistingKey, PresentRecord, RestoreTarget } from './restore-target.ts';
 import type { Retrier } from './retry.ts';
 import type { Settings } from './settings-plan.ts';
 
@@ -73,28 +61,14 @@ const STORE_ORIGIN = { ...RESTORE_ORIGIN, namespace: 'default' } as const;
  * an index.
  */
 const INTERNAL_REVISIONS_MAX = 256;
-const PUT_TRIES_MAX = 10;
-/** A page of keys small enough for one transaction to compare and delete. */
-const REMOVAL_PAGE = { give: 'keys', limit: 500, bytesMax: 64 * 1024 } as const;
-const ENTRIES_PAGE = { limit: 1_000, bytesMax: 256 * 1024 } as const;
+const ENTRIES_PAGE = { give: 'entries', limit: 1_000, bytesMax: 256 * 1024 } as const;
 
 export class ClusterTarget implements RestoreTarget {
-  /**
-   * True once a key was restored without its version and timestamps, because the cluster's feature
-   * level is too low to keep them.
-   */
   hasResetMetadata = false;
-  hasResetCreation = false;
   readonly #client: ClusterCalls;
   readonly #clock: Pick<Clock, 'wallMs'>;
   readonly #retrier: Retrier;
   readonly #definitions: Definitions;
-  /**
-   * How far the cluster's clock is ahead of the local one, estimated from the timestamps of write
-   * results. Needed only for an older cluster, which takes a relative TTL instead of an expiry
-   * time.
-   */
-  #clockSkewMs = 0;
 
   constructor({ client, clock, retrier }: ClusterTargetOptions) {
     this.#client = client;
@@ -103,16 +77,16 @@ export class ClusterTarget implements RestoreTarget {
     this.#definitions = new Definitions(client, RESTORE_ORIGIN.principal);
   }
 
-  /**
-   * Throws unless the store is a primary. A cluster that is too old for mirrors counts as a
-   * primary.
-   */
+  get keepsCreation(): boolean {
+    return !this.#isHeldBelowLevel(KEPT_CREATION_LEVEL);
+  }
+
+  get keepsTogether(): boolean {
+    return !this.#isHeldBelowLevel(RESTORED_TRANSACTIONS_LEVEL);
+  }
+
   async requirePrimary(): Promise<void> {
-    const role = await this.#retrier.run(async () =>
-      this.#isHeldBelowLevel(MIRRORS_LEVEL)
-        ? 'primary'
-        : (await queryCluster(this.#client, { kind: 'mirror' })).role,
-    );
+    const { role } = await this.#retrier.run(() => queryCluster(this.#client, { kind: 'mirror' }));
     if (role === 'primary') return;
     throw new BackupError(
       'REFUSED',
@@ -131,9 +105,7 @@ export class ClusterTarget implements RestoreTarget {
       ...STORE_ORIGIN,
       action: { kind: 'restore' },
     } as const;
-    await this.#retrier.run(async () => {
-      if (!this.#isHeldBelowLevel(MIRRORS_LEVEL)) await write(this.#client, request, 'mirrored');
-    });
+    await this.#retrier.run(() => write(this.#client, request, 'mirrored'));
   }
 
   /**
@@ -163,63 +135,13 @@ export class ClusterTarget implements RestoreTarget {
     return (await this.#namespaces()).reduce((sum, { keys }) => sum + keys, 0);
   }
 
-  /**
-   * Removes the selected keys, except those that are attached to a lease. Returns the number of
-   * keys that were kept.
-   */
-  async remove(selection: KeySelection, onRemoved: (keys: number) => void): Promise<number> {
-    const { namespace, prefix = EMPTY } = selection;
-    const names =
-      namespace === undefined ? (await this.#namespaces()).map(({ name }) => name) : [namespace];
-    let keptCount = 0;
-    // A namespace may appear on several pages of the listing.
-    for (const name of new Set(names)) {
-      let resumeAt: Uint8Array | undefined;
-      do {
-        // `countQuery` only supplies the range. `REMOVAL_PAGE` overrides its `give`, so the query
-        // returns keys instead of a count.
-        const query = { ...countQuery(name, prefix, { resumeAt }), ...REMOVAL_PAGE };
-        const page: RangeResult = await this.#retrier.run(() => queryCluster(this.#client, query));
-        const keys = page.entries.map(({ key }) => key);
-        const removed = await this.#retrier.run(() => removeUnleased(this.#client, name, keys));
-        keptCount += keys.length - removed;
-        onRemoved(removed);
-        ({ resumeAt } = page);
-      } while (resumeAt !== undefined);
-    }
-    return keptCount;
+  async namespaces(): Promise<readonly string[]> {
+    return (await this.#namespaces()).map(({ name }) => name);
   }
 
-  /**
-   * Raises the cluster's revision to `targetRevision`, and its counter for new ids (such as lease
-   * ids) to `idBase`. Returns false, without effect, if the cluster's feature level is too low for
-   * the `skip-ahead` command.
-   */
-  skipAhead(targetRevision: Revision, idBase: number): Promise<boolean> {
-    const request = {
-      kind: 'skip-ahead',
-      ...STORE_ORIGIN,
-      revision: targetRevision,
-      idBase,
-    } as const;
-    return this.#retrier.run(async () => {
-      if (this.#isHeldBelowLevel(ID_BASE_LEVEL)) return false;
-      await write(this.#client, request, 'retained');
-      return true;
-    });
-  }
-
-  /**
-   * The fallback for `skipAhead` while processes of an older version run. Returns false if the
-   * cluster has any key that is not attached to a lease.
-   */
-  advanceRevision(targetRevision: Revision): Promise<boolean> {
-    // Read first, because an attempt that timed out may have succeeded.
-    return this.#retrier.run(
-      async () =>
-        (await this.revision()) >= targetRevision ||
-        tryAdvanceRevision(this.#client, targetRevision),
-    );
+  async skipAhead(to: Revision, idBase: number): Promise<void> {
+    const request = { kind: 'skip-ahead', ...STORE_ORIGIN, revision: to, idBase } as const;
+    await this.#retrier.run(() => write(this.#client, request, 'retained'));
   }
 
   settings(): Promise<Settings> {
@@ -265,31 +187,41 @@ export class ClusterTarget implements RestoreTarget {
     });
   }
 
-  async *versions(
-    namespace: string,
-    prefix: Uint8Array,
-  ): AsyncGenerator<ExistingVersion, undefined> {
-    // `attributes` leaves out the values, which are not needed here. An older cluster may not
-    // support that option.
-    const give = this.#client.featureLevel < RESTORED_METADATA_LEVEL ? 'entries' : 'attributes';
-    for await (const { key, record } of this.entries(namespace, prefix, give)) {
-      yield { key, version: record.version };
-    }
-  }
-
   async *entries(
     namespace: string,
     prefix: Uint8Array,
-    give: 'entries' | 'attributes' = 'entries',
-  ): AsyncGenerator<ExistingKey> {
-    let resumeAt: Uint8Array | undefined;
+    isSnapshot = false,
+  ): AsyncGenerator<ExistingKey, undefined> {
+    let page: Partial<RangeResult> = {};
     do {
-      // As in `remove`, `countQuery` only supplies the range.
-      const query = { ...countQuery(namespace, prefix, { resumeAt }), ...ENTRIES_PAGE, give };
-      const page: RangeResult = await this.#retrier.run(() => queryCluster(this.#client, query));
-      for (const { key, record } of page.entries) if (record !== undefined) yield { key, record };
-      ({ resumeAt } = page);
-    } while (resumeAt !== undefined);
+      // `countQuery` only supplies the range.
+      const position = { resumeAt: page.resumeAt, at: isSnapshot ? page.at : undefined };
+      const query = { ...countQuery(namespace, prefix, position), ...ENTRIES_PAGE };
+      page = await this.#retrier.run(() => queryCluster(this.#client, query));
+      for (const { key, record } of page.entries ?? []) if (record) yield { key, record };
+    } while (page.resumeAt !== undefined);
+  }
+
+  read(namespace: string, key: Uint8Array): Promise<PresentRecord | undefined> {
+    return this.#retrier.run(() => readEntry(this.#client, { namespace, key }));
+  }
+
+  async *chunksOf({ upload, count }: Chunks): AsyncGenerator<Uint8Array, void> {
+    for (let n = 0; n < count; n++) {
+      const query = { kind: 'chunk', upload, n } as const;
+      const { chunk } = await this.#retrier.run(() => queryCluster(this.#client, query));
+      if (chunk === undefined) return;
+      yield chunk;
+    }
+  }
+
+  setDefinition(id: DefinitionId, body: Uint8Array | undefined): Promise<void> {
+    return this.#retrier.run(async () => {
+      const result = await (body === undefined
+        ? this.#definitions.delete(id, undefined, TIMEOUT_MS)
+        : this.#definitions.set(id, body, undefined, TIMEOUT_MS));
+      if (isFailure(result)) throw unavailableError(result);
+    });
   }
 
   /**
@@ -314,13 +246,15 @@ export class ClusterTarget implements RestoreTarget {
     }
   }
 
-  /** Returns false if a leased key has this name. See `#restoreKey`. */
-  put(key: LiveKey): Promise<boolean> {
-    return this.#retrier.run(() => this.#restoreKey(key));
-  }
-
-  read(key: LiveKey): Promise<RestorableValue | undefined> {
-    return this.#retrier.run(() => latestReader(this.#client)(key));
+  commit(commit: Commit): Promise<boolean> {
+    return this.#retrier.run(() => {
+      const [first, second] = commit.writes;
+      if (first !== undefined && second === undefined)
+        return commitKey(this.#client, commit, first);
+      if (this.keepsTogether) return commitTransaction(this.#client, commit);
+      this.hasResetMetadata ||= commit.writes.some(({ action }) => action === 'put');
+      return commitTransaction(this.#client, commit, this.#clock.wallMs());
+    });
   }
 
   async #pauseKind(kind: string, pause: RestorePause): Promise<void> {
@@ -358,77 +292,6 @@ export class ClusterTarget implements RestoreTarget {
     return featureLevel < level && needsUpgrade(upgradePending);
   }
 
-  /**
-   * Restores one key. Returns false if the cluster has a leased key of this name, which must never
-   * be overwritten.
-   *
-   * The first try requires the key to be absent. If an earlier attempt has written the key, that is
-   * enough. If another key of this name exists without a lease, the next try requires it to still
-   * have the revision that was just read (`expectedRevision`).
-   *
-   * An older cluster adds a second reason to try again. It takes only a relative TTL, so a clock
-   * skew shifts the key's expiry. If the shift is too large, the next try corrects for the skew.
-   */
-  async #restoreKey(backupKey: LiveKey): Promise<boolean> {
-    const { namespace, key, value, bytes, contentType, contentEncoding, tags, expiresAt } =
-      backupKey;
-    // A newer cluster takes the key's version, timestamps and expiry from the request's field
-    // `restored`. An older one gets only the remaining TTL.
-    const keepsMetadata = !this.#isHeldBelowLevel(RESTORED_METADATA_LEVEL);
-    this.hasResetMetadata ||= !keepsMetadata;
-    const keepsCreation = !this.#isHeldBelowLevel(KEPT_CREATION_LEVEL);
-    this.hasResetCreation ||= !keepsCreation;
-    let expectedRevision: Revision | undefined;
-    for (let tries = 1; tries <= PUT_TRIES_MAX; tries++) {
-      const sentMs = this.#clock.wallMs();
-      const ttlMs = expiresAt && Math.max(1, Math.round(expiresAt - sentMs - this.#clockSkewMs));
-      const request = {
-        ...RESTORE_ORIGIN,
-        namespace,
-        key,
-        conditions: [conditionOf(expectedRevision)],
-        contentType,
-        tags,
-        ...(contentEncoding !== undefined && { contentEncoding }),
-        ttlMs: keepsMetadata ? undefined : ttlMs,
-        restored: keepsMetadata ? backupKey : undefined,
-        keptCreateRevision: keepsCreation ? backupKey.createRevision : undefined,
-      };
-      const result =
-        value instanceof Uint8Array
-          ? await writeIf(this.#client, { kind: 'put', ...request, value }, 'put')
-          : await this.#putChunks(request, value, bytes);
-      if (result === undefined) {
-        // The condition has failed: the key exists, or has changed since it was read.
-        const current = await readEntry(this.#client, backupKey);
-        if (current?.lease !== undefined) return false;
-        if (current !== undefined && isAlreadyWritten(current, backupKey)) return true;
-        expectedRevision = current?.modRevision;
-        continue;
-      }
-      if (keepsMetadata || expiresAt === undefined || result.expiresAt === undefined) return true;
-      // The key was written with a relative TTL: measure the skew, and check the expiry.
-      this.#clockSkewMs = result.updatedAt - sentMs;
-      if (Math.abs(result.expiresAt - expiresAt) <= EXPIRY_TOLERANCE_MS) return true;
-      expectedRevision = result.revision;
-    }
-    // Give up without an error. The restore ends by comparing all keys with the backup, and reports
-    // this key if it differs.
-    return true;
-  }
-
-  async #putChunks(
-    request: Omit<Extract<WriteRequest, { kind: 'put' }>, 'kind' | 'value'>,
-    parts: AsyncIterable<Uint8Array>,
-    bytes: number,
-  ): Promise<PutOutcome | undefined> {
-    const uploaded = await uploadValue(this.#client, request, parts, bytes);
-    if (uploaded === undefined) return undefined;
-    const { checksum, ...chunks } = uploaded;
-    const finalWrite = { kind: 'put-upload', ...request, value: EMPTY, chunks, checksum } as const;
-    return writeIf(this.#client, finalWrite, 'put');
-  }
-
   /** Counts at a single revision. */
   async #countIn(
     namespace: string,
@@ -454,20 +317,4 @@ export class ClusterTarget implements RestoreTarget {
     } while (page.resumeAt !== undefined);
     return counts;
   }
-}
-
-/**
- * Whether an earlier attempt wrote the key before it timed out or was interrupted. Another write
- * would raise the key's version.
- */
-function isAlreadyWritten(current: KvEntry, { version, createdAt, updatedAt }: LiveKey): boolean {
-  return (
-    current.version >= version && current.createdAt === createdAt && current.updatedAt === updatedAt
-  );
-}
-
-function conditionOf(expectedRevision: Revision | undefined): Condition {
-  return expectedRevision === undefined
-    ? { kind: 'absent' }
-    : { kind: 'mod-revision-in', revisions: [expectedRevision] };
 }

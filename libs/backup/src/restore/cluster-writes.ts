@@ -13,27 +13,24 @@ import { type Failure, isFailure } from '@kvstore/contract';
 import {
   type Change,
   CHUNK_BYTES_MAX,
-  type Chunks,
   type Condition,
   type DefinitionKinds,
   type Outcome,
   type Query,
   RejectCode,
   type ResultOf,
-  type RetainedOutcome,
+  type UploadReference,
   type WriteRequest,
 } from '@kvstore/state-machine';
-import { crc32c, revision, type Revision } from '@kvstore/std';
+import { crc32c, revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
+import { storeFullError } from './restore-room.ts';
 import { KeyRefusedError } from './restore-target.ts';
 
-export interface ClusterCalls extends Pick<
+export type ClusterCalls = Pick<
   KvCluster,
   'write' | 'query' | 'get' | 'definitionKinds' | 'featureLevel' | 'upgradePending'
-> {
-  /** Fails with CONDITION_FAILED if the cluster has keys. */
-  advanceRevision(to: Revision, timeoutMs: number): Promise<RetainedOutcome | Failure>;
-}
+>;
 
 type OutcomeKind = Outcome['kind'];
 type OutcomeOfKind<Kind extends OutcomeKind> = Extract<Outcome, { kind: Kind }>;
@@ -53,6 +50,8 @@ const VERSION_REMEDY =
 const REMEDIES: Partial<Record<RejectCode, string>> = {
   [RejectCode.featureLevel]: VERSION_REMEDY,
   [RejectCode.invalidArgument]: VERSION_REMEDY,
+  [RejectCode.workLimit]:
+    'Remove the indexes of these keys with `kvstore index remove`, restore again, and then add them again.',
 };
 
 export const RESTORE_ORIGIN = { principal: PRINCIPAL, idempotencyKey: undefined } as const;
@@ -131,49 +130,6 @@ export async function readEntry(
 }
 
 /**
- * Removes the keys that have no lease, and returns their number. The transaction itself checks the
- * leases, so a lock acquired concurrently is kept too. If the transaction exceeds the work limit,
- * each half of the keys is removed separately.
- */
-export async function removeUnleased(
-  client: ClusterCalls,
-  namespace: string,
-  all: readonly Uint8Array[],
-): Promise<number> {
-  let keys = all;
-  while (keys.length > 0) {
-    const request: WriteRequest = {
-      kind: 'transaction',
-      ...RESTORE_ORIGIN,
-      namespace,
-      failure: [],
-      compares: keys.map((key) => ({ key, target: 'lease', relation: 'equal', operand: 0 })),
-      success: keys.map((key) => ({ kind: 'delete', key })),
-    };
-    const outcome = await submit(client, request);
-    if (outcome.kind === 'rejected' && outcome.code === RejectCode.workLimit && keys.length > 1) {
-      const half = keys.length >> 1;
-      const removed = await removeUnleased(client, namespace, keys.slice(0, half));
-      return removed + (await removeUnleased(client, namespace, keys.slice(half)));
-    }
-    const { succeeded, failed: failedCompares } = expectOutcome(client, outcome, 'transaction');
-    if (succeeded) break;
-    // `place` is the index of a failed comparison, and so of a leased key. Retry without those
-    // keys.
-    const leased = new Set(failedCompares.map(({ place }) => place));
-    keys = keys.filter((_, place) => !leased.has(place));
-  }
-  return keys.length;
-}
-
-/** Raises the cluster's revision to `to`. Returns false if that is refused because the cluster has keys. */
-export async function tryAdvanceRevision(client: ClusterCalls, to: Revision): Promise<boolean> {
-  const reply = await client.advanceRevision(to, TIMEOUT_MS);
-  if (isFailure(reply) && reply.code !== 'CONDITION_FAILED') throw unavailableError(reply);
-  return !isFailure(reply);
-}
-
-/**
  * Returns all changes in the cluster's history, across namespaces. Returns undefined if the history
  * has no changes left, or if they do not fit in one page.
  */
@@ -201,9 +157,9 @@ interface Upload extends Pick<GetRequest, 'namespace' | 'key'> {
 export async function uploadValue(
   client: ClusterCalls,
   { namespace, key, conditions }: Upload,
-  parts: AsyncIterable<Uint8Array>,
+  parts: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   bytes: number,
-): Promise<(Chunks & { readonly checksum: number }) | undefined> {
+): Promise<UploadReference | undefined> {
   const origin = { ...RESTORE_ORIGIN, namespace };
   const begin = { kind: 'upload-begin', ...origin, key, conditions, bytes } as const;
   const begun = await writeIf(client, begin, 'upload');
@@ -244,10 +200,15 @@ export async function uploadValue(
   } finally {
     await Promise.allSettled(inFlight);
   }
-  return { upload, count: chunkIndex, bytes, checksum };
+  return { chunks: { upload, count: chunkIndex, bytes }, checksum };
 }
 
-export function unavailableError({ code, detail }: Failure): BackupError {
+export function unavailableError({ code, detail, extra }: Failure): BackupError {
+  if (extra?.['reason'] === 'store-full') return storeFullError();
+  if (code === 'REVISION_COMPACTED') {
+    const cause = 'the history of the cluster was compacted while the restore was reading it';
+    return new BackupError('REFUSED', cause, 'Restore again.');
+  }
   return new BackupError(
     'NO_SOURCE',
     `the cluster is not responding to the restore: ${detail} (${code})`,

@@ -1,33 +1,37 @@
 /**
  * A restored key keeps its `create_revision`, so whatever orders by it keeps its order. Two things
- * can prevent that, and the restore then warns if an index depends on the order:
- *   - The feature level is below `KEPT_CREATION_LEVEL`.
+ * can prevent that:
+ *   - The feature level is too low.
  *   - Some keys are restored into a cluster in use, whose revision is below that of the backup. No
  *     key can be created at a future revision, and such a cluster cannot skip ahead, because that
  *     would drop its history.
+ * The restore is then refused if an index of the cluster depends on the order. It warns of an index
+ * that only the backup has.
  */
-import { type DefinitionKinds, KEPT_CREATION_LEVEL } from '@kvstore/state-machine';
-import type { LiveKey } from '../scratch/live-keys.ts';
+import type { DefinitionKinds } from '@kvstore/state-machine';
+import { BackupError } from '../backup-error.ts';
+import type { KeySelection } from '../scratch/live-keys.ts';
 import type { RestoreTarget } from './restore-target.ts';
 
 const CAUSES = {
-  level: `Keeping it needs feature level ${KEPT_CREATION_LEVEL}. Finish the upgrade, remove feature_level_limit, and restore again.`,
+  level:
+    'The feature level is too low to keep it. Finish the upgrade, remove feature_level_limit, and restore again.',
   revision:
     "This cluster's revision is below that of the backup. To keep the order, restore into a new cluster.",
 } as const;
 
-/** Describes the definitions that order keys by their creation, in one namespace or in all. */
+/** Describes the definitions that order keys by their creation, within a range. */
 export async function orderedByCreation(
   store: Pick<RestoreTarget, 'definitions'>,
   kinds: DefinitionKinds,
-  namespace?: string,
+  { namespace, prefix = new Uint8Array(0) }: KeySelection = {},
 ): Promise<readonly string[]> {
   const described: string[] = [];
   for (const { name, restore } of kinds.all) {
     if (restore.ordersByCreation === undefined) continue;
     for (const { id, body } of await store.definitions(name)) {
       const isInRange = namespace === undefined || id.namespace === namespace;
-      if (isInRange && restore.ordersByCreation(body)) described.push(kinds.describe(id));
+      if (isInRange && restore.ordersByCreation(body, prefix)) described.push(kinds.describe(id));
     }
   }
   return described;
@@ -46,8 +50,10 @@ export function lostOrderWarnings(
   ];
 }
 
-export async function* withoutCreateRevisions(
-  keys: AsyncIterable<LiveKey>,
-): AsyncGenerator<LiveKey> {
-  for await (const key of keys) yield { ...key, createRevision: undefined };
+export function orderRefusal(index: string, cause: keyof typeof CAUSES): BackupError {
+  return new BackupError(
+    'REFUSED',
+    `${index} lists keys in the order of creation, which the restored keys would lose`,
+    `${CAUSES[cause]} Or remove that index first.`,
+  );
 }

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import {
   DEFAULT_RETENTION,
+  type DefinitionId,
   type FoundDefinition,
   type RetentionRule,
 } from '@kvstore/state-machine';
@@ -19,22 +20,31 @@ import {
   type TestHistory,
   wholeOf,
 } from '../scratch/history.test-support.ts';
-import type { RestorableValue, KeySelection, LiveKey } from '../scratch/live-keys.ts';
+import type { KeySelection, LiveKey } from '../scratch/live-keys.ts';
 import type { MemoryTarget } from '../target/memory-target.test-support.ts';
-import type { RestoreTarget } from './restore-target.ts';
+import type { WorkRoom } from '../work-room.ts';
+import type { Commit, ExistingKey, PresentRecord, RestoreTarget } from './restore-target.ts';
 import type { Settings } from './settings-plan.ts';
 
+export const AMPLE_ROOM: WorkRoom = {
+  inStore: async () => Infinity,
+  forScratch: async () => Infinity,
+};
+
+type StoredKey = LiveKey & { readonly value: Uint8Array; readonly modRevision: Revision };
+
 export class MemoryCluster implements RestoreTarget {
-  readonly keys = new Map<string, LiveKey>();
+  readonly keys = new Map<string, StoredKey>();
+  readonly marks = new Map<string, FoundDefinition>();
   /** The subset of `keys` that belong to a lease. */
   readonly leased = new Set<string>();
   /** Called before each write. It may throw, like a cluster that fails. */
   onPut: (puts: number) => void = () => {};
   present = 0;
   idBase = 0;
-  hasOlderProcesses = false;
   readonly hasResetMetadata = false;
-  hasResetCreation = false;
+  readonly keepsCreation = true;
+  readonly keepsTogether = true;
   access: Settings['access'] = { revision: 0, document: new Uint8Array(0) };
   retention = DEFAULT_RETENTION;
   puts = 0;
@@ -52,25 +62,13 @@ export class MemoryCluster implements RestoreTarget {
     return this.#within(range).length;
   }
 
-  async remove(range: KeySelection, onRemoved: (keys: number) => void): Promise<number> {
-    for (const id of this.#within(range).filter((each) => !this.leased.has(each))) {
-      this.keys.delete(id);
-      this.present += 1;
-      onRemoved(1);
-    }
-    return this.#within(range).length;
+  async namespaces(): Promise<readonly string[]> {
+    return Array.from(this.keys.values(), ({ namespace }) => namespace);
   }
 
-  async skipAhead(to: Revision, idBase: number): Promise<boolean> {
-    if (this.hasOlderProcesses) return false;
+  async skipAhead(to: Revision, idBase: number): Promise<void> {
     this.present = Math.max(this.present, to);
     this.idBase = Math.max(this.idBase, idBase);
-    return true;
-  }
-
-  async advanceRevision(to: Revision): Promise<boolean> {
-    if (this.keys.size === this.leased.size) this.present = Math.max(this.present, to);
-    return this.present >= to;
   }
 
   async settings(): Promise<Settings> {
@@ -87,18 +85,25 @@ export class MemoryCluster implements RestoreTarget {
     this.retention = rule;
   }
 
-  /** Definitions are tested with a real cluster. */
-  async definitions(): Promise<readonly never[]> {
-    return [];
+  /** Other definitions are tested with the state machine. */
+  async definitions(kind: string): Promise<readonly FoundDefinition[]> {
+    return [...this.marks.values()].filter(({ id }) => id.kind === kind);
   }
 
-  async *versions(namespace: string, prefix: Uint8Array): AsyncGenerator<LiveKey, undefined> {
-    for (const id of this.#within({ namespace, prefix }).toSorted())
-      yield this.keys.get(id) as LiveKey;
+  async setDefinition(id: DefinitionId, body: Uint8Array | undefined): Promise<void> {
+    if (body === undefined) this.marks.delete(id.name);
+    else this.marks.set(id.name, { id, body } as FoundDefinition);
   }
 
-  entries(): never {
-    throw new Error('only quotas and indexes need the entries');
+  async *entries(namespace: string, prefix: Uint8Array): AsyncGenerator<ExistingKey, undefined> {
+    for (const id of this.#within({ namespace, prefix }).toSorted()) {
+      const [stored, record] = [this.keys.get(id), this.#recordOf(id)];
+      if (stored && record) yield { key: stored.key, record };
+    }
+  }
+
+  chunksOf(): never {
+    throw new Error('all values are stored whole');
   }
 
   addDefinition({ id }: FoundDefinition): Promise<undefined> {
@@ -112,18 +117,26 @@ export class MemoryCluster implements RestoreTarget {
   async pauseDefinitions(): Promise<void> {}
 
   /** Writes in flight complete in random order. */
-  async put(key: LiveKey): Promise<boolean> {
+  async commit({ namespace, writes }: Commit): Promise<boolean> {
     for (let turns = this.#random.below(4); turns > 0; turns--) await setImmediate();
-    this.onPut((this.puts += 1));
-    if (this.leased.has(idOf(key))) return false;
-    const value = await wholeOf(key.value);
-    this.present += 1;
-    this.keys.set(idOf(key), { ...key, value });
+    const [{ key, revision, restored }] = writes as [Commit['writes'][number]];
+    const id = idOf({ namespace, key });
+    const value = restored && (await wholeOf(restored.value));
+    if (restored) this.onPut((this.puts += 1));
+    if ((this.keys.get(id)?.modRevision ?? 0) !== revision) return false;
+    const modRevision = revisionOf((this.present += 1));
+    if (restored && value) this.keys.set(id, { ...restored, value, modRevision });
+    else this.keys.delete(id);
     return true;
   }
 
-  async read(key: LiveKey): Promise<RestorableValue | undefined> {
-    return this.keys.get(idOf(key));
+  async read(namespace: string, key: Uint8Array): Promise<PresentRecord | undefined> {
+    return this.#recordOf(idOf({ namespace, key }));
+  }
+
+  #recordOf(id: string): PresentRecord | undefined {
+    const record = this.keys.get(id) as PresentRecord | undefined;
+    return record && this.leased.has(id) ? { ...record, lease: 1 } : record;
   }
 
   /** The keys in the format of `TestHistory.at`. */

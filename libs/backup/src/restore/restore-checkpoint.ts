@@ -6,7 +6,6 @@ import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { RestoreRequest, RestoreState } from '@kvstore/contract';
 import { BackupError } from '../backup-error.ts';
-import type { RefusedKeys } from './copy-keys.ts';
 
 export interface RestoreCheckpoint {
   /** The cluster that is restored into. Absent in a checkpoint of version 0.3 or earlier. */
@@ -20,18 +19,12 @@ export interface RestoreCheckpoint {
    * it writes the keys. The value is saved first, so that a resumed restore uses the same one.
    */
   readonly base?: number | undefined;
-  /**
-   * True once the existing keys were removed from the key range that is being restored. That range
-   * then holds only keys written by this restore.
-   */
-  readonly isEmptied?: boolean;
-  /**
-   * Keys of the backup that were not written, because a key of the same name was attached to a live
-   * lease.
-   */
-  readonly held?: readonly string[];
-  /** The number of keys that the cluster has refused, and the first of them with its error. */
-  readonly refused?: RefusedKeys | undefined;
+  /** True once the settings are restored, and revisions and ids are skipped. */
+  readonly hasSkipped?: boolean;
+  /** The cluster's revision before the first change. Keys that clients create after it stay. */
+  readonly startRevision?: number;
+  /** Whether keys get the create revision that they have in the backup (`creation-order.ts`). */
+  readonly keepsCreation?: boolean;
   /**
    * The cluster's state before this restore. To undo the restore, an operator restores `revision`
    * from the cluster's own backups. `history` is the id of the sequence of backups that has that

@@ -7,7 +7,7 @@
  * Invariants
  *   1. A full restore adds the definitions that the cluster lacks, and keeps those that it has.
  *      Gateways' claims to run a definition are not restored. Definitions that can be paused, such
- *      as sinks, end up paused: the cluster's own are paused before any key is removed, and the
+ *      as sinks, end up paused: the cluster's own are paused before any key changes, and the
  *      backup's are added in that state. A partial restore changes no definitions.
  *   2. Definitions are added after the keys, because a quota that was restored first would refuse
  *      some keys of a namespace that was above its quota.

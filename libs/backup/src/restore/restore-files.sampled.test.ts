@@ -22,7 +22,7 @@ import {
 import { LiveKeys } from '../scratch/live-keys.ts';
 import type { ScratchStore } from '../scratch/scratch-store.ts';
 import { MemoryTarget } from '../target/memory-target.test-support.ts';
-import { archive, MemoryCluster } from './memory-cluster.test-support.ts';
+import { AMPLE_ROOM, archive, MemoryCluster } from './memory-cluster.test-support.ts';
 import type { RestoreCheckpoint } from './restore-checkpoint.ts';
 import { restoreFiles, type RestoreFilesOptions } from './restore-files.ts';
 import { RestoreProgress } from './restore-progress.ts';
@@ -108,7 +108,10 @@ async function fromFiles(
 async function throughLog({ target }: Old, point: RestoreFilesOptions['request'], nowMs: number) {
   const [folder, cluster] = [temporaryFolder(), new MemoryCluster()];
   const clock = { wallMs: () => nowMs };
-  const note = { request: { ...point, replace: false }, state: { keys: 0, expiredKeys: 0 } };
+  const note = {
+    request: { kind: 'restore', ...point, replace: false },
+    state: { since: '', keys: 0, expiredKeys: 0 },
+  };
   const progress = new RestoreProgress(join(folder, 'note'), note as RestoreCheckpoint, clock);
   await runRestore({
     target,
@@ -116,6 +119,7 @@ async function throughLog({ target }: Old, point: RestoreFilesOptions['request']
     clusterId: '',
     cluster,
     isEncrypted: false,
+    room: AMPLE_ROOM,
     progress,
     scratch: {
       folder: join(folder, 'scratch'),

@@ -30,6 +30,7 @@ import { definitionsIn, pauseWarnings, planDefinitions } from './restore-definit
 import { accessWarnings, encryptionWarnings } from './restore-settings.ts';
 import { findSourceCluster, type SourceOptions } from './restore-source.ts';
 import { settingsOf } from './run-restore.ts';
+import { halfRestoredWarnings } from './unfinished-restores.ts';
 import { planSettings, protectionOf, type Settings } from './settings-plan.ts';
 
 export interface RestoreFilesOptions
@@ -73,6 +74,11 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
     const { backup, revision: restoreRevision } = rebuilt;
     // The replay may have gone past the requested revision, because it stops only between commands.
     expectNoWriteAfter(scratch, restoreRevision);
+    const halfRestored = await halfRestoredWarnings(
+      definitionsIn(scratch),
+      restoreRevision,
+      request,
+    );
     // The files already hold the definitions and settings. The two plans, made against an empty
     // cluster, only describe them for the report.
     const definitions = await planDefinitions(
@@ -123,6 +129,7 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
       warnings: [
         ...(source.warnings ?? []),
         ...rebuilt.warnings,
+        ...halfRestored,
         ...accessWarnings(backupSettings, settings, request),
         ...markWarnings(backupSettings, request),
         ...encryptionWarnings(backup, store.storage.keyring !== undefined),

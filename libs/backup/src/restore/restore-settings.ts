@@ -39,8 +39,8 @@ export async function restoreSettings(
     const report = state.settings ?? { ...outcome, ...definitionOutcomes };
     progress.update({ settings: report, warnings: accessWarnings(backup, report, request) });
     if (accessRules === undefined && retention === undefined) return;
-    // Before the first write, record that the restore may have modified the cluster.
-    await progress.save({ isChanging: true });
+    // The report must be saved before the first write.
+    await progress.save();
     if (accessRules) {
       const isWritten = await cluster.setAccess(accessRules, clusterSettings.access.revision);
       // If the cluster's rules have changed since they were read, plan again.

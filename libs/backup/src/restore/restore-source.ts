@@ -131,9 +131,10 @@ export async function readHistory(
 
 function describeClusters(clusters: readonly SourceCluster[], ownId: string): string {
   const lines = clusters.slice(0, LISTED_MAX).map(({ id, name, writer, backups: [newest] }) => {
+    const half = newest?.isHalfRestored === true ? ', half restored' : '';
     const own = id === ownId ? ', this cluster' : '';
     const at = writer === undefined ? '' : `, written at ${writer}`;
-    return `${id} (${name}${own}, newest backup ${newest?.time}${at})`;
+    return `${id} (${name}${own}, newest backup ${newest?.time}${half}${at})`;
   });
   const more = clusters.length - lines.length;
   return `${lines.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;

@@ -1,19 +1,38 @@
 /** The cluster that a restore writes to. */
-import type { FoundDefinition, RetentionRule, ValueRecord } from '@kvstore/state-machine';
+import type { KvEntry } from '@kvstore/cluster-client';
+import type { Chunks, DefinitionId, FoundDefinition, RetentionRule } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
-import type { RestorableValue, KeySelection, LiveKey } from '../scratch/live-keys.ts';
+import type { KeySelection, LiveKey } from '../scratch/live-keys.ts';
 import type { Settings } from './settings-plan.ts';
+
+export type PresentRecord = Omit<KvEntry, 'checksum' | 'leaseAlias'>;
 
 /** A key with its current record in the cluster. */
 export interface ExistingKey {
   readonly key: Uint8Array;
-  readonly record: ValueRecord;
+  readonly record: PresentRecord;
 }
 
-export interface ExistingVersion {
+export type KeyAction = 'put' | 'delete' | 'keep';
+
+export interface KeyWrite {
   readonly key: Uint8Array;
-  readonly version: number;
+  readonly action: KeyAction;
+  /** The mod revision that the key must have. 0 means that it is absent. */
+  readonly revision: number;
+  /** What a put stores. */
+  readonly restored: LiveKey | undefined;
+}
+
+/** Writes that are carried out together, if every key still has its `revision`. */
+export interface Commit {
+  readonly namespace: string;
+  readonly writes: readonly KeyWrite[];
+  /** With several writes, values beyond this total are uploaded ahead of their transaction. */
+  readonly inlineBytes: number;
+  /** Whether keys get the create revision that they have in the backup. */
+  readonly keepsCreation: boolean;
 }
 
 /** The cluster refused one key, but may still accept the others. */
@@ -31,22 +50,13 @@ export interface RestoreTarget {
   isNew(): Promise<boolean>;
   /** Number of live keys. */
   count(range: KeySelection): Promise<number>;
-  /**
-   * Removes the keys in the range, except those attached to live leases. Returns the number of keys
-   * kept. `onRemoved` receives the number removed by each batch.
-   */
-  remove(range: KeySelection, onRemoved: (keys: number) => void): Promise<number>;
+  /** The namespaces that have keys. */
+  namespaces(): Promise<readonly string[]>;
   /**
    * Advances the revision to at least `to`, and the counter for new ids (such as lease ids) to at
-   * least `idBase`. Returns false if processes of an older version prevent it.
+   * least `idBase`.
    */
-  skipAhead(to: Revision, idBase: number): Promise<boolean>;
-  /**
-   * Advances the revision to at least `to`. This is the fallback for `skipAhead` while processes of
-   * an older version run. It works only on a cluster that is empty apart from keys attached to
-   * leases, and returns false otherwise.
-   */
-  advanceRevision(to: Revision): Promise<boolean>;
+  skipAhead(to: Revision, idBase: number): Promise<void>;
   settings(): Promise<Settings>;
   /**
    * Stores new access rules, if the current ones still have the revision `replaces`. Returns false
@@ -55,9 +65,17 @@ export interface RestoreTarget {
   setAccess(document: Uint8Array, replaces: number): Promise<boolean>;
   setRetention(rule: RetentionRule): Promise<void>;
   definitions(kind: string): Promise<readonly FoundDefinition[]>;
-  entries(namespace: string, prefix: Uint8Array): AsyncIterable<ExistingKey>;
-  /** The versions of the live keys, in the order of the keys. */
-  versions(namespace: string, prefix: Uint8Array): AsyncIterator<ExistingVersion, undefined>;
+  /** The live keys in order. With `isSnapshot`, all are read at one revision. */
+  entries(
+    namespace: string,
+    prefix: Uint8Array,
+    isSnapshot?: boolean,
+  ): AsyncGenerator<ExistingKey, undefined>;
+  read(namespace: string, key: Uint8Array): Promise<PresentRecord | undefined>;
+  /** The content of a large value. It ends early if the value was replaced and compacted meanwhile. */
+  chunksOf(chunks: Chunks): AsyncIterable<Uint8Array>;
+  /** Stores a definition of the restore's own. Without a body, deletes it. */
+  setDefinition(id: DefinitionId, body: Uint8Array | undefined): Promise<void>;
   /** Adds a definition unless its id already exists. Returns the reason if the cluster refuses it. */
   addDefinition(definition: FoundDefinition): Promise<string | undefined>;
   /** Detaches the cluster's standbys and edges. They keep their data, but copy no later changes. */
@@ -68,25 +86,14 @@ export interface RestoreTarget {
    */
   pauseDefinitions(): Promise<void>;
   /**
-   * Writes the key with all its attributes, keeping its absolute `expiresAt`. Processes of an older
-   * version limit this: see `hasResetMetadata` and `EXPIRY_TOLERANCE_MS`. Returns false, and writes
-   * nothing, if a live lease holds a key of this name. Rejects with `KeyRefusedError` if the key
-   * breaks a rule.
+   * A put keeps the key's attributes, version, times and expiry. Returns false, and changes nothing, if
+   * a key has another revision. Rejects with `KeyRefusedError` if a key breaks a rule.
    */
-  put(key: LiveKey): Promise<boolean>;
-  /**
-   * True if processes of an older version forced `put` to write a key without its original version
-   * and timestamps.
-   */
+  commit(commit: Commit): Promise<boolean>;
+  /** Whether the feature level lets a put keep its create revision. */
+  readonly keepsCreation: boolean;
+  /** Whether it lets the puts of a transaction keep that, and their versions and times. */
+  readonly keepsTogether: boolean;
+  /** True once a transaction has written a key without them. */
   readonly hasResetMetadata: boolean;
-  /** True if the feature level forced `put` to write a key without its create revision. */
-  readonly hasResetCreation: boolean;
-  /** Reads the key's current value. */
-  read(key: LiveKey): Promise<RestorableValue | undefined>;
 }
-
-/**
- * How far a restored expiry time may be off. Below feature level 26 a write can carry only a
- * relative TTL, so the expiry depends on when the write is applied.
- */
-export const EXPIRY_TOLERANCE_MS = 2_000;

@@ -12,13 +12,12 @@ import { encodeEntries } from '../repository/log-entries.ts';
 import { Repository } from '../repository/repository.ts';
 import {
   cleanUp,
-  revisionOf,
   temporaryFolder,
   type TestBackup,
   TestHistory,
   thread,
 } from '../scratch/history.test-support.ts';
-import { archive, MemoryCluster } from './memory-cluster.test-support.ts';
+import { AMPLE_ROOM, archive, MemoryCluster } from './memory-cluster.test-support.ts';
 import { readCheckpoint, type RestoreCheckpoint } from './restore-checkpoint.ts';
 import { RestoreProgress } from './restore-progress.ts';
 import { KeyRefusedError } from './restore-target.ts';
@@ -32,6 +31,7 @@ const target = new MemoryTarget();
 let history: TestHistory;
 let records: readonly BackupRecord[];
 let cluster: MemoryCluster;
+let room = AMPLE_ROOM;
 
 beforeAll(async () => {
   history = await TestHistory.begin(11);
@@ -45,6 +45,7 @@ beforeAll(async () => {
 });
 beforeEach(() => {
   cluster = new MemoryCluster();
+  room = AMPLE_ROOM;
 });
 afterAll(async () => {
   await history.close();
@@ -53,7 +54,7 @@ afterAll(async () => {
 
 /** Starts a restore, or resumes from the note in `folder`. */
 async function restore(
-  request: Omit<RestoreRequest, 'kind' | 'replace'> & { readonly replace?: boolean },
+  request: Partial<RestoreRequest>,
   folder = temporaryFolder(),
   from = target,
 ): Promise<RestoreCheckpoint> {
@@ -75,6 +76,7 @@ async function restore(
     clusterId: NEW,
     cluster,
     isEncrypted: false,
+    room,
     progress,
     scratch: {
       folder: join(folder, 'scratch'),
@@ -120,24 +122,34 @@ test.each(some([1, 2, 3, 4, 5, 6], 1))(
   },
 );
 
-test('a replaced key gets a version above its current and its backed-up version, also after an interruption', async () => {
+test('only what differs is changed, and a dry run counts it first', async () => {
   const request = { backup: records[0]!.id, from: OLD.id, replace: true };
   await restore(request);
-  const random = new SeededRandom(1);
-  const expected = new Map<string, number>();
-  for (const [id, key] of cluster.keys) {
-    const version = random.below(2 * key.version + 1);
-    if (version === 0) cluster.keys.delete(id);
-    else cluster.keys.set(id, { ...key, version });
-    expected.set(id, version === 0 ? key.version : Math.max(version, key.version) + 1);
-  }
-  const [folder, last] = [temporaryFolder(), cluster.puts + 3];
-  cluster.onPut = (puts) => {
-    if (puts === last) throw new Error('killed');
-  };
-  await expect(restore(request, folder)).rejects.toThrow('killed');
-  await restore(request, folder);
-  expect(new Map([...cluster.keys].map(([id, { version }]) => [id, version]))).toEqual(expected);
+  const [wrong = '', missing = ''] = cluster.keys.keys();
+  const key = cluster.keys.get(wrong)!;
+  cluster.keys.set(wrong, { ...key, contentType: 'wrong' });
+  cluster.keys.delete(missing);
+  cluster.keys.set('more\0k', { ...key, namespace: 'more', key: encodeUtf8('k') });
+  const [before, { puts, present }] = [await cluster.lines(), cluster];
+  const counts = { writtenKeys: 2, deletedKeys: 1 };
+  expect((await restore({ ...request, kind: 'restore-preview' })).state).toMatchObject(counts);
+  expect([await cluster.lines(), cluster.present]).toEqual([before, present]);
+  expect((await restore(request)).state).toMatchObject(counts);
+  expect([await cluster.lines(), cluster.puts]).toEqual([
+    history.at(records[0]!.revision),
+    puts + 2,
+  ]);
+});
+
+test.each(['inStore', 'forScratch'])('without room %s, nothing is changed', async (place) => {
+  room = { ...AMPLE_ROOM, [place]: async () => 100 };
+  await expect(restore({})).rejects.toMatchObject({
+    code: 'NO_SPACE',
+    message: expect.stringMatching(
+      /needs about .+ of disk space, and 100 .+ can be spared/,
+    ) as string,
+  });
+  expect([cluster.present, cluster.marks.size]).toEqual([0, 0]);
 });
 
 test('a key that is refused midway is left out, and named with the way back', async () => {
@@ -150,41 +162,18 @@ test('a key that is refused midway is left out, and named with the way back', as
   const restored = await cluster.lines();
   const missing = history.at(history.revision).filter((line) => !restored.includes(line));
   const note = (await readCheckpoint(join(folder, 'restore.json')))!;
-  expect(missing).toEqual([expect.stringContaining(note.refused!.first.key)]);
+  expect([missing.length, cluster.marks.size]).toEqual([1, 1]);
   const progress = new RestoreProgress('', note, realClock);
   progress.fail(error as BackupError);
   expect(progress.checkpoint.state.trouble).toEqual({
     code: 'REFUSED',
-    message: expect.stringContaining(`except 1 of ${restored.length + 1} writes`),
+    message: expect.stringContaining(`except 1 of ${restored.length + 1} changes`),
     remedy: expect.stringContaining(`--from ${NEW} --revision 7 --replace`),
   });
-  // A resumed restore remembers the refusal, and writes nothing again.
-  await expect(restore({}, folder)).rejects.toEqual(error);
-  expect(cluster.puts).toBe(restored.length + 1);
+  // Run again, it needs no `replace`, and writes only that key.
+  const { state } = await restore({ from: OLD.id });
+  expect([state.writtenKeys, cluster.marks.size]).toEqual([1, 0]);
 });
-
-test.each([false, true])(
-  'a client that keeps writing does not stop a restore of everything (older processes: %s)',
-  async (hasOlderProcesses) => {
-    await restore({ backup: records[0]!.id });
-    const { present, idBase } = cluster;
-    expect(idBase).toBeGreaterThan(2 ** 40);
-    const [key] = cluster.keys.values();
-    const remove = cluster.remove.bind(cluster);
-    cluster.remove = async (...args) => {
-      const kept = await remove(...args);
-      cluster.keys.set('busy\0key', { ...key!, namespace: 'busy' });
-      return kept;
-    };
-    cluster.hasOlderProcesses = hasOlderProcesses;
-    const { state } = await restore({ from: OLD.id, replace: true });
-    cluster.keys.delete('busy\0key');
-    expect(await cluster.lines()).toEqual(history.at(history.revision));
-    expect(cluster.present > present + 1_000_000_000).toBe(!hasOlderProcesses);
-    const warnings = hasOlderProcesses ? [expect.stringContaining('lease ids')] : [];
-    expect(state.warnings).toEqual(warnings);
-  },
-);
 
 test('a part of another cluster skips its ids in a cluster in use, and warns of lower revisions', async () => {
   cluster.present = 1;
@@ -491,35 +480,26 @@ longTest()('the revisions of restores from one backup do not meet', async () => 
   }
 });
 
-longTest()(
-  'a key of a live lease stays in place of that of the backup, also after an interruption',
-  async () => {
-    const request = { backup: records[0]!.id, replace: true };
-    const { state: first } = await restore(request);
-    const [id, key] = [...cluster.keys].toSorted(([a], [b]) => (a < b ? -1 : 1))[0]!;
-    cluster.keys.set(id, { ...key, contentType: 'lock' });
-    cluster.leased.add(id);
-    const before = await cluster.lines();
-    const last = cluster.puts + first.keys;
-    cluster.onPut = (puts) => {
-      if (puts === last) throw new Error('killed');
-    };
-    const folder = temporaryFolder();
-    await expect(restore(request, folder)).rejects.toThrow('killed');
-    const { state } = await restore(request, folder);
-    expect(await cluster.lines()).toEqual(before);
-    expect(state).toMatchObject({ phase: 'done', keys: first.keys - 1, keptKeys: 1 });
-    expect(state.warnings).toEqual([expect.stringContaining('the same names as 1 of the backup')]);
-  },
-);
+longTest()('a key of a live lease stays in place of that of the backup', async () => {
+  const request = { backup: records[0]!.id, replace: true };
+  const { state: first } = await restore(request);
+  const [id, key] = [...cluster.keys].toSorted(([a], [b]) => (a < b ? -1 : 1))[0]!;
+  cluster.keys.set(id, { ...key, contentType: 'lock' });
+  cluster.leased.add(id);
+  const before = await cluster.lines();
+  const { state } = await restore(request);
+  expect(await cluster.lines()).toEqual(before);
+  expect(state).toMatchObject({ phase: 'done', keys: first.keys - 1, keptKeys: 1 });
+  expect(state.warnings).toEqual([expect.stringContaining('the same names as 1 of the backup')]);
+});
 
-longTest()('a key that a client changes meanwhile is reported', async () => {
-  cluster.onPut = () => {
-    const [id, key] = [...cluster.keys][0] ?? [];
-    if (id !== undefined) cluster.keys.set(id, { ...key!, contentType: 'changed' });
-  };
+test('without replace, a key that a client writes first is kept and reported', async () => {
+  await restore({});
+  const [id, key] = [...cluster.keys].at(-1)!;
+  cluster = new MemoryCluster();
+  cluster.onPut = () => void cluster.keys.set(id, { ...key, contentType: 'changed' });
   await expect(restore({})).rejects.toMatchObject({ code: 'CHANGED' });
-  expect(revisionOf(cluster.present)).toBeGreaterThan(0);
+  expect([cluster.keys.get(id)?.contentType, cluster.marks.size]).toEqual(['changed', 0]);
 });
 
 test.each([

@@ -1,6 +1,5 @@
 /**
- * Reads keys of a running cluster as they were at a revision, or as they are now, to compare a
- * backup with them.
+ * Reads keys of a running cluster as they were at a revision, to compare a backup with them.
  */
 import type { GetRequest, KvCluster } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
@@ -16,19 +15,7 @@ type ReadKey = (key: Pick<LiveKey, 'namespace' | 'key'>) => Promise<RestorableVa
 
 export function readerAtRevision(client: ClusterReads, revision: Revision): ReadKey {
   const consistency = { kind: 'session', minRevision: revision } as const;
-  return readerOf(client, { consistency, minRevision: revision, atRevision: revision });
-}
-
-/** Reads keys as they are now. */
-export function latestReader(client: ClusterReads): ReadKey {
-  const consistency = { kind: 'linearizable' } as const;
-  return readerOf(client, { consistency, minRevision: undefined, atRevision: undefined });
-}
-
-function readerOf(
-  client: ClusterReads,
-  readOptions: Omit<GetRequest, 'namespace' | 'key'>,
-): ReadKey {
+  const readOptions = { consistency, minRevision: revision, atRevision: revision };
   return async ({ namespace, key }) => {
     const found = await client.get({ namespace, key, ...readOptions }, TIMEOUT_MS);
     if (found.kind === 'not-found') return undefined;

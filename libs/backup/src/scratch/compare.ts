@@ -101,10 +101,10 @@ export async function differenceOf(
   if (other === undefined) return 'key';
   const attribute = ATTRIBUTES.find((name) => serialize(ours[name]) !== serialize(other[name]));
   if (attribute !== undefined) return attribute;
-  return (await areEqual(ours.value, other.value)) ? undefined : 'value';
+  return (await areEqualValues(ours.value, other.value)) ? undefined : 'value';
 }
 
-async function areEqual(
+export async function areEqualValues(
   ours: RestorableValue['value'],
   other: RestorableValue['value'],
 ): Promise<boolean> {

@@ -8,7 +8,13 @@
  * was not removed yet is included.
  */
 import { setImmediate } from 'node:timers/promises';
-import type { RangeQuery, Tag, ValueRecord } from '@kvstore/state-machine';
+import type {
+  PreviewedKey,
+  RangeQuery,
+  RangeResult,
+  Tag,
+  ValueRecord,
+} from '@kvstore/state-machine';
 import { assert, type LogTimeMs, type Revision } from '@kvstore/std';
 import type { ScratchStore } from './scratch-store.ts';
 import { storedNamespaces } from './stored-namespaces.ts';
@@ -37,7 +43,6 @@ export interface LiveKey
   extends RestorableValue, Pick<ValueRecord, 'version' | 'createdAt' | 'updatedAt'> {
   readonly namespace: string;
   readonly key: Uint8Array;
-  /** Undefined if the key is to count as created by the restore. */
   readonly createRevision?: Revision | undefined;
 }
 
@@ -58,6 +63,7 @@ export interface LeftOut {
 }
 
 const EMPTY = new Uint8Array(0);
+const ZERO = new Uint8Array(1);
 const PAGE_KEYS = 1_000;
 /**
  * Deliberately above the built-in size limit of range queries, so that every page is as large as a
@@ -86,6 +92,24 @@ export class LiveKeys implements AsyncIterable<LiveKey> {
     this.leftOut = { leasedKeys: 0, leases: machine.leaseCount, sessions };
   }
 
+  /** Returns one key, unless it was absent at the revision or had a lease. */
+  static find(
+    scratch: ScratchStore,
+    revision: Revision,
+    namespace: string,
+    key: Uint8Array,
+  ): LiveKey | undefined {
+    const query = { ...pageQuery(namespace, key, revision), to: Buffer.concat([key, ZERO]) };
+    let page: Partial<RangeResult> = {};
+    do {
+      page = scratch.query({ ...query, resumeAt: page.resumeAt });
+      const record = page.entries?.[0]?.record;
+      if (record)
+        return record.lease === undefined ? liveKeyOf(scratch, namespace, key, record) : undefined;
+    } while (page.resumeAt !== undefined);
+    return undefined;
+  }
+
   async *[Symbol.asyncIterator](): AsyncGenerator<LiveKey, void> {
     const { namespace } = this.#selection;
     const namespaces =
@@ -94,12 +118,13 @@ export class LiveKeys implements AsyncIterable<LiveKey> {
   }
 
   async *#keysOf(namespace: string): AsyncGenerator<LiveKey, void> {
+    const query = pageQuery(namespace, this.#selection.prefix ?? EMPTY, this.#revision);
     let resumeAt: Uint8Array | undefined;
     do {
-      const page = this.#scratch.query({ ...this.#query(namespace), resumeAt });
+      const page = this.#scratch.query({ ...query, resumeAt });
       for (const { key, record } of page.entries) {
         assert(record !== undefined, 'a listed key must have its record');
-        if (record.lease === undefined) yield this.#liveKey(namespace, key, record);
+        if (record.lease === undefined) yield liveKeyOf(this.#scratch, namespace, key, record);
         else this.leftOut.leasedKeys += 1;
       }
       ({ resumeAt } = page);
@@ -107,31 +132,45 @@ export class LiveKeys implements AsyncIterable<LiveKey> {
       await setImmediate();
     } while (resumeAt !== undefined);
   }
+}
 
-  #query(namespace: string): RangeQuery {
-    return {
-      kind: 'range',
-      namespace,
-      prefix: this.#selection.prefix ?? EMPTY,
-      from: EMPTY,
-      to: undefined,
-      reverse: false,
-      give: 'entries',
-      delimiter: undefined,
-      limit: PAGE_KEYS,
-      bytesMax: PAGE_BYTES,
-      at: { revision: this.#revision, logTime: undefined },
-      resumeAt: undefined,
-    };
-  }
+function pageQuery(namespace: string, prefix: Uint8Array, revision: Revision): RangeQuery {
+  return {
+    kind: 'range',
+    namespace,
+    prefix,
+    from: EMPTY,
+    to: undefined,
+    reverse: false,
+    give: 'entries',
+    delimiter: undefined,
+    limit: PAGE_KEYS,
+    bytesMax: PAGE_BYTES,
+    at: { revision, logTime: undefined },
+    resumeAt: undefined,
+  };
+}
 
-  #liveKey(namespace: string, key: Uint8Array, record: ValueRecord): LiveKey {
-    const { version, createRevision, createdAt, updatedAt } = record;
-    const kept = restorableValueOf(record, (chunks) => ({
-      [Symbol.asyncIterator]: () => chunksOf(this.#scratch, chunks),
-    }));
-    return { namespace, key, version, createRevision, createdAt, updatedAt, ...kept };
-  }
+function liveKeyOf(
+  scratch: ScratchStore,
+  namespace: string,
+  key: Uint8Array,
+  record: ValueRecord,
+): LiveKey {
+  const { version, createRevision, createdAt, updatedAt } = record;
+  const kept = restorableValueOf(record, (chunks) => ({
+    [Symbol.asyncIterator]: () => chunksOf(scratch, chunks),
+  }));
+  return { namespace, key, version, createRevision, createdAt, updatedAt, ...kept };
+}
+
+/**
+ * Returns the record that the key would have. For a chunked value only the size is real: the rest
+ * are placeholders.
+ */
+export function asStored({ value, bytes, tags, contentEncoding }: LiveKey): PreviewedKey['record'] {
+  if (value instanceof Uint8Array) return { value, tags, contentEncoding };
+  return { value: EMPTY, tags, contentEncoding, chunks: { upload: 0, count: 0, bytes } };
 }
 
 /** `read` provides the content of a chunked value. */

@@ -34,11 +34,24 @@ export interface RebuildOptions {
   readonly source: SourceCluster;
   readonly request: Pick<RestoreRequest, 'time' | 'revision' | 'backup'>;
   readonly progress: Pick<RestoreProgress, 'beginPhase' | 'update'>;
+  /** Absent if no store runs on the disk. */
+  readonly room?: RebuildRoom;
   readonly signal: AbortSignal;
+}
+
+/** Both methods throw `BackupError` unless the scratch store may take so many bytes. */
+export interface RebuildRoom {
+  forFiles(bytes: number): Promise<void>;
+  /** Returns the room that there is. */
+  forLog(bytes: number): Promise<number>;
 }
 
 /** Maximum number of backups named in a warning or error. */
 const LISTED_MAX = 5;
+/** The most that a scratch store holds in memory, and has yet to write. */
+const UNFLUSHED_BYTES_MAX = 64 * 1024 ** 2;
+/** The room is checked again when the replay has written this part of it. */
+const ROOM_CHECK_FRACTION = 1 / 8;
 /** Errors that may affect only one backup, so that an older backup is worth trying. */
 const BACKUP_SPECIFIC_CODES = ['DAMAGED', 'NOT_FOUND', 'OUT_OF_RANGE'];
 
@@ -174,10 +187,11 @@ function explainNotFound(
 async function loadBackup(
   scratch: ScratchStore,
   backup: BackupRecord,
-  { source: { repository }, progress, signal }: RebuildOptions,
+  { source: { repository }, progress, room, signal }: RebuildOptions,
 ): Promise<void> {
   const sizes = new Map(backup.files.map(({ sha256, bytes }) => [sha256, bytes]));
   const totalBytes = backup.files.reduce((sum, { bytes }) => sum + bytes, 0);
+  await room?.forFiles(totalBytes);
   progress.beginPhase('reading', totalBytes);
   let completedBytes = 0;
   // `installBackup` reads each file through this generator, starting at the byte offset `from`.
@@ -196,15 +210,21 @@ async function loadBackup(
 /** Returns the log entries after a backup, and reports replay progress as they are read. */
 async function entriesAfter(
   backup: BackupRecord,
-  { source: { repository }, progress, signal }: RebuildOptions,
+  { source: { repository }, progress, room, signal }: RebuildOptions,
 ): Promise<AsyncIterable<LogEntry>> {
   const { index } = backup.position;
   let last: number = index;
   for await (const piece of repository.log.pieces()) last = Math.max(last, piece.last);
   progress.beginPhase('replaying', last - index);
   return (async function* () {
+    let [bytes, checkAtBytes] = [0, 0];
     for await (const entry of entriesSince(repository, backup)) {
       signal.throwIfAborted();
+      bytes += entry.body.length;
+      if (room !== undefined && bytes >= checkAtBytes) {
+        const roomBytes = await room.forLog(Math.min(bytes, UNFLUSHED_BYTES_MAX));
+        checkAtBytes = bytes + roomBytes * ROOM_CHECK_FRACTION;
+      }
       yield entry;
       progress.update({ done: entry.index - index });
     }

@@ -6,6 +6,7 @@ import { eventually, realClock, realTimers } from '@kvstore/testing';
 import { BackupError } from '../backup-error.ts';
 import { MemoryTarget } from '../target/memory-target.test-support.ts';
 import { cleanUp, temporaryFolder } from '../scratch/history.test-support.ts';
+import { AMPLE_ROOM } from '../restore/memory-cluster.test-support.ts';
 import type { BackupNotice } from './backup-notice.ts';
 import { Jobs } from './jobs.ts';
 import { RestoreService, type RestoreServiceOptions } from './restore-service.ts';
@@ -41,12 +42,12 @@ function open(
       query: silent,
       get: silent,
       definitionKinds: DEFINITION_KINDS,
-      advanceRevision: silent,
       featureLevel: 1,
       upgradePending: [],
     },
     jobs: new Jobs(realClock),
     folder,
+    room: AMPLE_ROOM,
     clock: realClock,
     logClock: { ...realClock, sync: async () => true },
     timers: realTimers,
@@ -81,6 +82,37 @@ test('only one restore runs at a time, and a restore that a stop interrupts is r
   await eventually('it goes on', () => next.state?.phase === 'choosing');
   await next.stop();
   expect(notices).toEqual([]);
+});
+
+test('a cancelled restore is not resumed, also if it was waiting for another job', async () => {
+  const jobs = new Jobs(realClock);
+  const backup = Promise.withResolvers<void>();
+  const service = open(new MemoryTarget(), { jobs });
+  const cancelled = { phase: 'failed', trouble: { code: 'CANCELLED' } };
+  const otherJob = jobs.run('backup', () => backup.promise);
+  for (const phase of ['waiting', 'choosing']) {
+    const started = service.restore(REQUEST).catch((error: unknown) => error);
+    await eventually(`it is ${phase}`, () => service.state?.phase === phase);
+    await service.cancel({ accepts: false });
+    expect([await started, service.state]).toMatchObject([{ code: 'CANCELLED' }, cancelled]);
+    backup.resolve();
+    await otherJob;
+  }
+  const next = open();
+  await next.start();
+  expect(next.state).toMatchObject(cancelled);
+});
+
+test('a dry run is not the last restore, and gives way to a restore', async () => {
+  const service = open();
+  const dryRun = service.restore({ ...REQUEST, kind: 'restore-preview' }).catch(() => undefined);
+  await eventually('it runs', () => service.preview?.phase === 'choosing');
+  expect(service.state).toBeUndefined();
+  const restore = service.restore(REQUEST).catch(() => undefined);
+  await eventually('the restore runs', () => service.state?.phase === 'choosing');
+  expect(service.preview?.trouble?.code).toBe('CANCELLED');
+  await service.cancel({ accepts: false });
+  await Promise.all([dryRun, restore]);
 });
 
 test('an interrupted restore does not resume in a new cluster', async () => {
@@ -159,15 +191,15 @@ test('an interrupted restore is abandoned if another node has run the service si
 test('a target that does not answer does not delay a stop', async () => {
   const savedMs = realClock.wallMs();
   const state = { since: new Date(savedMs).toISOString(), phase: 'choosing', done: 0 };
-  const note = { request: REQUEST, state, savedMs, isEmptied: true };
+  const note = { request: REQUEST, state, savedMs };
   writeFileSync(join(folder, 'restore.json'), JSON.stringify(note));
-  const target = new MemoryTarget();
   let isAsked = false;
-  target.list = async function* () {
-    isAsked = true;
-    yield await new Promise<never>(() => undefined);
-  };
-  const service = open(target);
+  const service = open(new MemoryTarget(), {
+    ownHistoryId: () => {
+      isAsked = true;
+      return new Promise<never>(() => undefined);
+    },
+  });
   await service.start();
   await eventually('it reads the target', () => isAsked);
   await service.stop();

@@ -3,16 +3,19 @@
  * by a shutdown resumes after the next start, but only in the cluster in which it began, within
  * `RESUME_MS_MAX`, and if no other node has run the backup service since.
  *
- * A restore rebuilds the backed-up state in a temporary "scratch" store, and then writes its keys
- * to the cluster. The request and its progress are saved in a file, the checkpoint.
+ * A restore rebuilds the backed-up state in a temporary "scratch" store, and then writes what
+ * differs to the cluster. The request and its progress are saved in a file, the checkpoint. A dry run
+ * has no checkpoint, and gives way to the next request.
  *
  * The service starts in two steps: `load` reads the checkpoint, and `start` acts on it. Requests
  * can arrive between the two.
  */
 import { join } from 'node:path';
-import type { LogClock } from '@kvstore/cluster-client';
+import { Definitions, type LogClock } from '@kvstore/cluster-client';
 import {
+  type CancelRequest,
   failure,
+  isFailure,
   type RestorePhase,
   type RestoreRequest,
   type RestoreState,
@@ -21,12 +24,19 @@ import type { ApplyFeature } from '@kvstore/state-machine';
 import type { Clock, Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import type { BackupKey } from '../objects/backup-key.ts';
-import { type ClusterCalls, unavailableError } from '../restore/cluster-writes.ts';
+import { type ClusterCalls, RESTORE_ORIGIN, unavailableError } from '../restore/cluster-writes.ts';
 import { ClusterTarget } from '../restore/cluster-target.ts';
 import { Retrier } from '../restore/retry.ts';
 import { hasEnded, readCheckpoint, type RestoreCheckpoint } from '../restore/restore-checkpoint.ts';
 import { RestoreProgress } from '../restore/restore-progress.ts';
 import { removeScratch, runRestore } from '../restore/run-restore.ts';
+import {
+  clearMarks,
+  decodeMarks,
+  describeUnfinished,
+  UNFINISHED_RESTORE_KIND,
+} from '../restore/unfinished-restores.ts';
+import type { WorkRoom } from '../work-room.ts';
 import type { BackupTarget } from '../target/backup-target.ts';
 import type { BackupNotice } from './backup-notice.ts';
 import { withTimeout } from './with-timeout.ts';
@@ -50,6 +60,7 @@ export interface RestoreServiceOptions {
   readonly jobs: Jobs;
   /** Absolute path of the folder for restore checkpoints and scratch stores. */
   readonly folder: string;
+  readonly room: WorkRoom;
   readonly clock: Clock;
   /** Decides which keys have expired. */
   readonly logClock: Pick<LogClock, 'wallMs' | 'sync'>;
@@ -72,17 +83,35 @@ const REFUSAL_POLL_MS = 20;
 /** Timeout for stopping: the target may hang, and the rest of the process also needs time to stop. */
 const STOP_TIMEOUT_MS = 3_000;
 /** The phases in which a restore has not changed the cluster yet. */
-const READ_ONLY_PHASES: readonly RestorePhase[] = ['waiting', 'choosing', 'reading', 'replaying'];
+const READ_ONLY_PHASES: readonly RestorePhase[] = [
+  'waiting',
+  'choosing',
+  'reading',
+  'replaying',
+  'comparing',
+];
+const MARKS_TIMEOUT_MS = 500;
+/** The marks must also be readable without a leader, as backups can be made then. */
+const EVENTUAL = { consistency: { kind: 'eventual' }, minRevision: undefined } as const;
+
+interface Run {
+  readonly progress: RestoreProgress;
+  readonly cancelled: AbortController;
+  readonly job: Promise<void>;
+}
 
 export class RestoreService {
   readonly #options: RestoreServiceOptions;
   readonly #stopping = new AbortController();
   /** The running or last restore. */
   #progress: RestoreProgress | undefined;
+  /** The running or last dry run. */
+  #preview: RestoreProgress | undefined;
+  #lastUnfinished: readonly string[] = [];
   /** The checkpoint that `load` found. It stands in for `#progress` until `start` clears it. */
   #checkpointBeforeStart: RestoreCheckpoint | undefined;
-  /** Set from when a restore is queued until its job has ended, including the cleanup. */
-  #restoreJob: Promise<void> | undefined;
+  /** Set from when a restore or dry run is queued until its job has ended, including the cleanup. */
+  #current: Run | undefined;
 
   constructor(options: RestoreServiceOptions) {
     this.#options = options;
@@ -114,8 +143,9 @@ export class RestoreService {
   async stop(): Promise<void> {
     this.#stopping.abort(new Stopped());
     // Do not wait for a restore that is still queued, because the jobs ahead of it may take long.
-    if (this.state?.phase === 'waiting' || this.#restoreJob === undefined) return;
-    await withTimeout(this.#restoreJob, STOP_TIMEOUT_MS, this.#options.timers);
+    const run = this.#current;
+    if (run === undefined || run.progress.checkpoint.state.phase === 'waiting') return;
+    await withTimeout(run.job, STOP_TIMEOUT_MS, this.#options.timers);
   }
 
   /** The state of the running restore, or else of the last one. */
@@ -131,8 +161,39 @@ export class RestoreService {
     };
   }
 
+  get isRunning(): boolean {
+    return this.#progress !== undefined && !hasEnded(this.#progress.checkpoint);
+  }
+
+  get preview(): RestoreState | undefined {
+    return this.#preview?.checkpoint.state;
+  }
+
+  /** Describes the restores that have stopped halfway. Without an answer, returns the last known ones. */
+  async unfinished(): Promise<readonly string[]> {
+    const definitions = new Definitions(this.#options.client, RESTORE_ORIGIN.principal);
+    const found = await definitions.list(UNFINISHED_RESTORE_KIND, MARKS_TIMEOUT_MS, EVENTUAL);
+    if (!isFailure(found)) this.#lastUnfinished = decodeMarks(found).map(describeUnfinished);
+    return this.#lastUnfinished;
+  }
+
   /**
-   * Queues a restore. Resolves once it is past its read-only phases, or after `REFUSAL_WAIT_MS`.
+   * Ends the running restore or dry run, and waits briefly for that. Rejects with `BackupError` if the
+   * marks cannot be removed.
+   */
+  async cancel({ accepts }: Pick<CancelRequest, 'accepts'>): Promise<void> {
+    const { client, clock, timers } = this.#options;
+    // An interrupted restore must be resumed before it can be cancelled.
+    if (this.#checkpointBeforeStart !== undefined) await this.start();
+    await this.#cancelCurrent();
+    if (!accepts) return;
+    if (this.#current !== undefined) throw busyError();
+    const retrier = new Retrier({ clock, timers, signal: this.#stopping.signal, waitMsMax: 0 });
+    await clearMarks(new ClusterTarget({ client, clock, retrier }), {});
+  }
+
+  /**
+   * Queues a restore or a dry run. Resolves once it is past its read-only phases, or after `REFUSAL_WAIT_MS`.
    * Rejects with `BackupError` if the restore is refused by then, before any change. Later outcomes
    * appear in `state`.
    */
@@ -140,18 +201,23 @@ export class RestoreService {
     const { clock, clusterId } = this.#options;
     // The previous restore is reported as ended while it is still removing its files. Wait for that
     // cleanup, so that a request that follows at once is not refused as BUSY.
-    if (this.#progress !== undefined && hasEnded(this.#progress.checkpoint)) await this.#restoreJob;
+    if (this.#current && hasEnded(this.#current.progress.checkpoint)) await this.#current.job;
+    if (this.#current?.progress === this.#preview) await this.#cancelCurrent();
     // An interrupted restore that `start` has yet to resume also counts as running.
     const isInterrupted =
       this.#checkpointBeforeStart !== undefined && !hasEnded(this.#checkpointBeforeStart);
-    if (this.#restoreJob !== undefined || isInterrupted) {
-      throw new BackupError('BUSY', 'a restore is already running', 'Wait until it has finished.');
-    }
+    if (this.#current !== undefined || isInterrupted) throw busyError();
     const savedMs = clock.wallMs();
     const state = { ...INITIAL_STATE, since: new Date(savedMs).toISOString() };
     const checkpoint = { clusterId, request, state, savedMs };
-    const progress = new RestoreProgress(this.#checkpointPath, checkpoint, clock);
-    this.#progress = progress;
+    const isPreview = request.kind === 'restore-preview';
+    const progress = new RestoreProgress(
+      isPreview ? undefined : this.#checkpointPath,
+      checkpoint,
+      clock,
+    );
+    if (isPreview) this.#preview = progress;
+    else this.#progress = progress;
     this.#enqueue(progress, 'new');
     // Watch the first phases briefly, so that an early refusal reaches the caller as an error.
     const deadlineMs = clock.monotonicMs() + REFUSAL_WAIT_MS;
@@ -181,22 +247,47 @@ export class RestoreService {
   }
 
   #enqueue(progress: RestoreProgress, origin: 'new' | 'resumed'): void {
-    this.#restoreJob = this.#options.jobs
+    const cancelled = new AbortController();
+    const job = this.#options.jobs
       .run('restore', async () => {
+        // It was cancelled in the queue.
+        if (hasEnded(progress.checkpoint)) return;
         // A resumed restore keeps its scratch store.
         await (origin === 'new' ? removeScratch(this.#scratchPath) : undefined);
-        await this.#run(progress, origin);
+        await this.#run(progress, origin, cancelled.signal);
       })
       .catch(this.#options.onFatal)
       .finally(() => {
-        this.#restoreJob = undefined;
+        if (this.#current?.job === job) this.#current = undefined;
       });
+    this.#current = { progress, cancelled, job };
+  }
+
+  async #cancelCurrent(): Promise<void> {
+    if (this.#current === undefined) return;
+    const { progress, cancelled, job } = this.#current;
+    const error = cancelledError(progress.checkpoint);
+    cancelled.abort(error);
+    const { jobs, timers } = this.#options;
+    if (jobs.running?.kind === 'restore') {
+      await withTimeout(job, STOP_TIMEOUT_MS, timers);
+    } else if (!hasEnded(progress.checkpoint)) {
+      // The jobs ahead of it may take long.
+      const finished = this.#finishRestore(progress, error);
+      this.#current = { progress, cancelled, job: finished };
+      await finished;
+      if (this.#current?.job === finished) this.#current = undefined;
+    }
   }
 
   /** Rejects only on a bug. */
-  async #run(progress: RestoreProgress, origin: 'new' | 'resumed'): Promise<void> {
+  async #run(
+    progress: RestoreProgress,
+    origin: 'new' | 'resumed',
+    cancelled: AbortSignal,
+  ): Promise<void> {
     const { client, clock, logClock, timers, onNotice } = this.#options;
-    const { signal } = this.#stopping;
+    const signal = AbortSignal.any([this.#stopping.signal, cancelled]);
     const retrier = new Retrier({ clock, timers, signal });
     const beganMs = clock.monotonicMs();
     try {
@@ -223,6 +314,7 @@ export class RestoreService {
         signal,
       });
       await this.#finishRestore(progress);
+      if (progress.checkpoint.request.kind === 'restore-preview') return;
       onNotice({
         kind: 'restored',
         state: progress.checkpoint.state,
@@ -238,11 +330,12 @@ export class RestoreService {
   async #finishRestore(progress: RestoreProgress, error?: BackupError): Promise<void> {
     if (error !== undefined) {
       progress.fail(error);
-      this.#options.onNotice(
-        progress.failureBeforeAnyChange === undefined
-          ? { kind: 'failed', job: 'restore', error, againInMs: undefined }
-          : { kind: 'refused', error },
-      );
+      if (progress.checkpoint.request.kind === 'restore')
+        this.#options.onNotice(
+          progress.failureBeforeAnyChange === undefined
+            ? { kind: 'failed', job: 'restore', error, againInMs: undefined }
+            : { kind: 'refused', error },
+        );
     }
     // A failed save is ignored: the state is served from memory, and the next restore reuses the
     // folder.
@@ -276,14 +369,26 @@ function supersededError(): BackupError {
   return new BackupError(
     'BUSY',
     'a restore was interrupted, and another node has run the backup service since',
-    'If it is still wanted, restore again with `replace`.',
+    'If it is still wanted, run it again.',
   );
+}
+
+function busyError(): BackupError {
+  const remedy = 'Wait until it has finished, or stop it with `kvstore backup cancel`.';
+  return new BackupError('BUSY', 'a restore is already running', remedy);
+}
+
+function cancelledError({ isChanging }: RestoreCheckpoint): BackupError {
+  const message = 'the restore was cancelled';
+  if (isChanging !== true) return new BackupError('CANCELLED', message, '');
+  const state = 'each key has its old or its restored value';
+  return new BackupError('CANCELLED', `${message}, and ${state}`, 'Run it again to finish it.');
 }
 
 function tooOldError({ savedMs }: RestoreCheckpoint): BackupError {
   return new BackupError(
     'BUSY',
     `a restore was interrupted at ${new Date(savedMs).toISOString()}, and is too old to resume`,
-    'Restore again with `replace`.',
+    'Run it again to finish it.',
   );
 }

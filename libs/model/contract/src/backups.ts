@@ -12,6 +12,7 @@ export type BackupRequest =
   | { readonly kind: 'make' }
   | { readonly kind: 'verify'; readonly id: string }
   | { readonly kind: 'verify-all' }
+  | CancelRequest
   | RestoreRequest;
 
 /** A request as it is sent. */
@@ -29,9 +30,20 @@ export type AddressedBackupRequest = BackupRequest & {
  */
 export type BackupAnswer = BackupReport | { readonly kind: 'other-store' };
 
+/** Stops the running restore or dry run. */
+export interface CancelRequest {
+  readonly kind: 'restore-cancel';
+  /** Also removes the marks of unfinished restores, so that their keys count as they are. */
+  readonly accepts: boolean;
+}
+
 /** Restores a range of keys to its state at an earlier point. */
 export interface RestoreRequest {
-  readonly kind: 'restore';
+  /**
+   * `restore-preview` is a dry run. It is a kind of its own, because a service that does not know it
+   * must not take it for a restore.
+   */
+  readonly kind: 'restore' | 'restore-preview';
   /**
    * The time to restore, in ISO 8601 and UTC. Set at most one of `time`, `revision` and `backup`.
    * The default is the latest point in the target.
@@ -47,8 +59,8 @@ export interface RestoreRequest {
   /** Id or name of the cluster that was backed up. */
   readonly from?: string | undefined;
   /**
-   * If true, removes the range's existing keys, except those of live leases. Otherwise the range
-   * must be empty.
+   * If true, existing keys that differ are overwritten or deleted, except those of live leases.
+   * Otherwise the range must be empty.
    */
   readonly replace: boolean;
   /**
@@ -64,15 +76,7 @@ export interface RestoreRequest {
 }
 
 export type RestorePhase =
-  | 'waiting'
-  | 'choosing'
-  | 'reading'
-  | 'replaying'
-  | 'removing'
-  | 'copying'
-  | 'comparing'
-  | 'done'
-  | 'failed';
+  'waiting' | 'choosing' | 'reading' | 'replaying' | 'comparing' | 'copying' | 'done' | 'failed';
 
 /** What was restored: the state of a cluster at a revision. */
 export interface RestoreSource {
@@ -96,8 +100,13 @@ export interface RestoreState {
   readonly done: number;
   readonly of: number | undefined;
   readonly source: RestoreSource | undefined;
-  /** Keys that were restored. */
+  /** Keys of the backup that the range has afterwards, whether or not they had to be written. */
   readonly keys: number;
+  /** The changes so far. For a dry run, those that a restore would make. */
+  readonly writtenKeys?: number | undefined;
+  readonly deletedKeys?: number | undefined;
+  /** An estimate of the disk space that the changes take on each member. */
+  readonly neededBytes?: number | undefined;
   /** Keys that were left out, because their time to live had passed. */
   readonly expiredKeys: number;
   /** Keys that were left out, because they belong to a lease of the old cluster. */
@@ -112,7 +121,7 @@ export interface RestoreState {
   readonly warnings?: readonly string[] | undefined;
   /**
    * The key on which the restore failed. If `trouble.code` is CHANGED, this is the first key that
-   * differs from the backup. If the code is REFUSED, this is the first key whose write was refused.
+   * a client has changed. If the code is REFUSED, this is the first key whose write was refused.
    * The key is kept out of `trouble.message`, because not every user may see it.
    */
   readonly changedKey?: { readonly namespace: string; readonly key: string } | undefined;
@@ -159,6 +168,8 @@ export interface BackupEntry {
   /** True if the last verification only read the files, without comparing keys with the cluster. */
   readonly isVerifiedByFiles?: boolean | undefined;
   readonly isDamaged?: boolean | undefined;
+  /** True if the backup was made while a restore was unfinished. */
+  readonly isHalfRestored?: boolean | undefined;
 }
 
 export interface BackupTrouble {
@@ -225,6 +236,10 @@ export interface BackupReport {
   readonly trouble: BackupTrouble | undefined;
   /** The running restore, or else the last one. */
   readonly restore?: RestoreState | undefined;
+  /** The running dry run, or else the last one. */
+  readonly preview?: RestoreState | undefined;
+  /** One text for each restore that has stopped halfway. Absent before version 0.7.0. */
+  readonly unfinishedRestores?: readonly string[] | undefined;
   /** The reason why the requested restore was refused, if it was. Nothing was changed then. */
   readonly refused?: BackupTrouble | undefined;
   /** Absent if backups are not copied to a second target. */

@@ -22,6 +22,7 @@ export type {
   BackupRequest,
   BackupTrouble,
   RestoredSettings,
+  CancelRequest,
   RestorePhase,
   DestinationTrouble,
   RestoreRange,

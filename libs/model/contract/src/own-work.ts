@@ -14,6 +14,8 @@ export interface OwnWork {
   readonly name: string;
   /** Set while the work waits, or after it was left out, because its need exceeds the room. */
   readonly shortage?: Shortage | undefined;
+  /** Set if the status names the work even while there is room for it. */
+  readonly isAlwaysShown?: boolean;
   /** One sentence: how to cancel the work, or what follows from leaving it out. */
   readonly remedy: string;
 }

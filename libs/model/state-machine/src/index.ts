@@ -79,6 +79,7 @@ export {
   FIRST_RELEASE_LEVEL,
   TRANSACTION_UPLOADS_LEVEL,
   RESTORED_METADATA_LEVEL,
+  RESTORED_TRANSACTIONS_LEVEL,
   WORK_LIMIT_LEVEL,
   SINK_RUNS_LEVEL,
 } from './feature-level.ts';
@@ -279,7 +280,14 @@ export {
 } from './queries/read-point.ts';
 export { RESULT_BYTES_MAX } from './queries/result.ts';
 export { Slice } from './queries/slice.ts';
-export type { PreviewedKey, RestoreObstacle, RestorePreview } from './restore/restore-preview.ts';
+export type {
+  PreviewedChange,
+  PreviewedKey,
+  PreviewedStep,
+  RestoreObstacle,
+  RestorePreview,
+  UniqueValues,
+} from './restore/restore-preview.ts';
 export { type NewStart, type StartedOver, startOver } from './restore/start-over.ts';
 export {
   DEFAULT_RETENTION,

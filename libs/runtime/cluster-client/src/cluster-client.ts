@@ -29,14 +29,12 @@ import {
   levelOfQuery,
   type Query,
   RejectCode,
-  type RetainedOutcome,
   tagBytesOf,
   WORK_LIMIT_LEVEL,
   type WriteRequest,
 } from '@kvstore/state-machine';
-import type { Clock, LogIndex, NodeId, Random, Revision, Timers } from '@kvstore/std';
+import type { Clock, LogIndex, NodeId, Random, Timers } from '@kvstore/std';
 import { type AccessView, TrustedAccess } from './access-view.ts';
-import { advanceRevision } from './advance-revision.ts';
 import { BATCH_LIMITS, type BatchLimits } from './batch-limits.ts';
 import type { CallTracer, WriteRoute } from './call-tracer.ts';
 import { ClusterAdmin } from './cluster-admin.ts';
@@ -517,16 +515,6 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
       const { value, chunks, tags } = found.entry;
       return key.length + (chunks?.bytes ?? value.length) + tagBytesOf(tags);
     });
-  }
-
-  /**
-   * Makes `to` the current and oldest readable revision of an empty cluster. Fails with
-   * CONDITION_FAILED if there are keys, even ones that have just expired, and with INVALID_ARGUMENT
-   * unless `to` is above the current revision. Both failures carry the current revision in
-   * `extra.revision`.
-   */
-  advanceRevision(to: Revision, timeoutMs: number): Promise<RetainedOutcome | Failure> {
-    return advanceRevision(this, to, timeoutMs);
   }
 
   get(request: GetRequest, timeoutMs: number): Promise<GetResult> {

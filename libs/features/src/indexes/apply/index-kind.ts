@@ -7,7 +7,6 @@ import {
 } from '@kvstore/state-machine';
 import { equalBytes } from '@kvstore/std';
 import {
-  hasCreateRevision,
   INDEX_KIND,
   INDEXES_PER_NAMESPACE_MAX,
   whyIndexIsInvalid,
@@ -16,7 +15,7 @@ import {
 import { decodeIndexState } from './index-state.ts';
 import { setIndex } from './index-steps.ts';
 import { IndexTable } from './index-table.ts';
-import { checkIndexable } from './restore-check.ts';
+import { checkIndexable, ordersByCreation, uniqueValues } from './restore-check.ts';
 
 const RESTORE_REMEDY =
   'Remove that index with `kvstore index remove`, restore again with `replace`, and add it when the values fit.';
@@ -44,7 +43,8 @@ export const indexKind: DefinitionKind = {
     reportField: 'indexes',
     isEquivalent: equalBytes,
     findObstacle: checkIndexable,
-    ordersByCreation: (body) => hasCreateRevision(decodeIndexSpec(body).fields),
+    ordersByCreation,
+    uniqueValues,
     remedies: {
       [RejectCode.uniqueViolation]: RESTORE_REMEDY,
       [RejectCode.notIndexable]: RESTORE_REMEDY,

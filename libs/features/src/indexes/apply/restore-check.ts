@@ -1,12 +1,14 @@
-/** Checks that an index of the cluster would accept every key that a restore writes. */
+/** What a restore must know of an index: whether it accepts every key, and which keys depend on each other. */
 import {
   decodeIndexSpec,
   type FoundDefinition,
   type PreviewedKey,
   type RestoreObstacle,
   type RestorePreview,
+  type UniqueValues,
 } from '@kvstore/state-machine';
 import { sharesPrefix, xxh32 } from '@kvstore/std';
+import { hasCreateRevision } from './index-definition.ts';
 import { bytesToMapKey } from './index-refusals.ts';
 import { decodeIndexState } from './index-state.ts';
 import { TermReader, UNKNOWN_REVISION } from './terms.ts';
@@ -31,6 +33,21 @@ export async function checkIndexable(
   };
 }
 
+export function ordersByCreation(body: Uint8Array, restorePrefix: Uint8Array): boolean {
+  const { prefix, fields } = decodeIndexSpec(body);
+  return hasCreateRevision(fields) && overlap(prefix, restorePrefix);
+}
+
+export function uniqueValues({ body, state }: FoundDefinition): UniqueValues | undefined {
+  const { prefix, fields, isUnique } = decodeIndexSpec(body);
+  if (!isUnique || decodeIndexState(state).phase === 'failed') return undefined;
+  const reader = new TermReader(fields);
+  return (each) => {
+    const terms = startsWith(each.key, prefix) ? termsOf(reader, each) : [];
+    return typeof terms === 'string' ? [] : terms.map(bytesToMapKey);
+  };
+}
+
 /**
  * Returns why the index would refuse a key, or undefined if it accepts all keys. There are three
  * reasons:
@@ -44,8 +61,8 @@ async function conflictWith(
 ): Promise<string | undefined> {
   const { prefix: indexPrefix, fields, isUnique } = decodeIndexSpec(body);
   const { prefix: restorePrefix } = restore;
-  const overlaps = startsWith(indexPrefix, restorePrefix) || startsWith(restorePrefix, indexPrefix);
-  if (!overlaps || decodeIndexState(state).phase === 'failed') return undefined;
+  if (!overlap(indexPrefix, restorePrefix) || decodeIndexState(state).phase === 'failed')
+    return undefined;
   // The longer prefix selects the keys that are both restored and indexed.
   const prefix = indexPrefix.length > restorePrefix.length ? indexPrefix : restorePrefix;
   const reader = new TermReader(fields);
@@ -100,6 +117,10 @@ async function countTerms(reader: TermReader, keys: AsyncIterable<PreviewedKey>)
 /** The revision does not matter: it makes no value invalid, and is no field of a unique index. */
 function termsOf(reader: TermReader, { record }: PreviewedKey): Uint8Array[] | string {
   return reader.termsOf(record, UNKNOWN_REVISION);
+}
+
+function overlap(prefix: Uint8Array, other: Uint8Array): boolean {
+  return startsWith(prefix, other) || startsWith(other, prefix);
 }
 
 function startsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {

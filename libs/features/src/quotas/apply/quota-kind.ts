@@ -24,6 +24,7 @@ export const quotaKind: DefinitionKind = {
     reportField: 'quotas',
     isEquivalent: equalBytes,
     findObstacle: checkFitsQuota,
+    limitsUsage: true,
     remedies: {
       [RejectCode.quotaExceeded]:
         'Raise the quota with `kvstore quota set`, or delete it, and restore again with `replace`.',

@@ -8,7 +8,7 @@
 import type { DefinitionId, FoundDefinition } from './definition-table.ts';
 import type { Keyspace } from '../keys/keyspace.ts';
 import type { RejectCode } from '../outcomes/outcome.ts';
-import type { RestoreObstacle, RestorePreview } from '../restore/restore-preview.ts';
+import type { RestoreObstacle, RestorePreview, UniqueValues } from '../restore/restore-preview.ts';
 
 export interface DefinitionKind {
   /** The `kind` field of these definitions' ids. It is stored, and must never change. */
@@ -86,8 +86,12 @@ interface RestorePolicy {
         restore: RestorePreview,
       ) => Promise<RestoreObstacle | undefined>)
     | undefined;
-  /** Whether this definition depends on the order in which keys were created. */
-  readonly ordersByCreation?: (body: Uint8Array) => boolean;
+  /** Whether this definition depends on the order in which the keys under `prefix` were created. */
+  readonly ordersByCreation?: (body: Uint8Array, prefix: Uint8Array) => boolean;
+  /** Returns undefined unless this definition makes values unique. */
+  readonly uniqueValues?: (definition: FoundDefinition) => UniqueValues | undefined;
+  /** Set if this kind limits the size of keys. A restore then frees room before it takes any. */
+  readonly limitsUsage?: true;
   /**
    * Advice for the operator, by rejection code. Shown if a definition refuses a restored key
    * although `findObstacle` found no obstacle.
@@ -97,7 +101,7 @@ interface RestorePolicy {
 
 /**
  * How to pause a kind of definition that gateways act on, such as sinks. A full restore pauses the
- * cluster's definitions of this kind before it removes any key, and adds the backup's definitions
+ * cluster's definitions of this kind before it changes any key, and adds the backup's definitions
  * in the paused state.
  */
 export interface RestorePause {

@@ -65,11 +65,12 @@ export function wayOut(nodes: readonly NodeStatus[]): string {
     .join(' ');
 }
 
-/** One warning for each work that waits, or was left out, for lack of disk space. */
+/** One warning for each work that waits, or was left out, for lack of disk space, or is always shown. */
 export function describeShortages(nodes: readonly NodeStatus[]): readonly string[] {
-  return ownWorkOf(nodes).flatMap(({ name, shortage, remedy }) =>
-    shortage === undefined ? [] : `${describeShortage(name, shortage)}. ${remedy}`,
-  );
+  return ownWorkOf(nodes).flatMap(({ name, shortage, isAlwaysShown, remedy }) => {
+    if (shortage !== undefined) return `${describeShortage(name, shortage)}. ${remedy}`;
+    return isAlwaysShown === true ? `${name} is running. ${remedy}` : [];
+  });
 }
 
 function describeWork({ name, remedy }: OwnWork): string {

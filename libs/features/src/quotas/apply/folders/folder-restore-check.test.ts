@@ -19,10 +19,27 @@ async function* keysWith(prefix: Uint8Array, keys: readonly string[]) {
   }
 }
 
+function sizeOf(key: string) {
+  return { valueBytes: 0, tagBytes: key.endsWith('tagged') ? 21 : 0 };
+}
+
 /** A restore of `range`. The present keys outside it stay. */
 function previewOf(range: string, written: string[], present: string[]): RestorePreview {
   return {
     prefix: encodeUtf8(range),
+    async *steps() {
+      for (const key of present.filter((each) => each.startsWith(range) && !written.includes(each)))
+        yield {
+          isEarly: true,
+          changes: [{ key: encodeUtf8(key), before: sizeOf(key), after: undefined }],
+        };
+      for (const key of written.filter((each) => !present.includes(each)))
+        yield {
+          isEarly: false,
+          changes: [{ key: encodeUtf8(key), before: undefined, after: sizeOf(key) }],
+        };
+    },
+    stepsMax: written.length + present.length,
     writtenKeys: (prefix) => keysWith(prefix, written),
     writtenKeysMax: () => written.length,
     async *presentKeys(prefix) {

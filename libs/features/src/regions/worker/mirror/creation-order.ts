@@ -10,7 +10,7 @@ import { type MirrorClient, sharedDefinitions } from './store.ts';
 export async function lostOrderWarnings(client: MirrorClient, level: number): Promise<string[]> {
   if (level >= KEPT_CREATION_LEVEL) return [];
   const [first, ...others] = (await sharedDefinitions(client)).filter(({ id, body }) =>
-    DEFINITION_KINDS.byName(id.kind).restore.ordersByCreation?.(body),
+    DEFINITION_KINDS.byName(id.kind).restore.ordersByCreation?.(body, new Uint8Array(0)),
   );
   if (first === undefined) return [];
   const more = others.length > 0 ? ` and ${others.length} more` : '';

@@ -1,9 +1,9 @@
-/** An empty cluster moves its revision ahead, as a restore of everything does first. */
+/** A cluster moves its revision ahead, as a restore of everything does first. */
 import type { ClusterClient } from '@kvstore/cluster-client';
 import { type NodeId, revision } from '@kvstore/std';
 import { eventually, LocalCluster } from '@kvstore/testing';
 import { lastingStores } from '../../support/clusters/lasting-stores.ts';
-import { del, get, put } from '../../support/requests.ts';
+import { get, put } from '../../support/requests.ts';
 
 const TO = revision(1_000_000_000);
 const WAIT_MS = 10_000;
@@ -29,16 +29,11 @@ const revisions = (): readonly (number | undefined)[] =>
 test('every member continues from the new revision, also after a restart', async () => {
   const [client, other] = clients;
   await client.write(put('k', 'old'), WAIT_MS);
-  expect(await client.advanceRevision(TO, WAIT_MS)).toMatchObject({
-    code: 'CONDITION_FAILED',
-    detail: 'The revision stays 1: the store is not empty (keys: 1).',
-    extra: { revision: 1 },
-  });
-  await client.write(del('k'), WAIT_MS);
-  expect(await client.advanceRevision(TO, WAIT_MS)).toMatchObject({ revision: TO, oldest: TO });
-  expect(await client.advanceRevision(TO, WAIT_MS)).toMatchObject({
-    code: 'INVALID_ARGUMENT',
-    extra: { revision: TO },
+  expect(await client.raiseLevel(WAIT_MS)).toBeUndefined();
+  const origin = { namespace: 'default', principal: '', idempotencyKey: undefined };
+  const skip = { kind: 'skip-ahead', ...origin, revision: TO, idBase: 0 } as const;
+  expect(await client.write(skip, WAIT_MS)).toMatchObject({
+    outcome: { revision: TO, oldest: TO },
   });
   await eventually('all are there', () => revisions().every((at) => at === TO));
   expect(await other.get(get('k', { atRevision: revision(1) }), WAIT_MS)).toMatchObject({
@@ -46,7 +41,7 @@ test('every member continues from the new revision, also after a restart', async
     extra: { oldest: TO },
   });
   expect(await other.write(put('k', 'new'), WAIT_MS)).toMatchObject({
-    outcome: { revision: TO + 1, version: 1 },
+    outcome: { revision: TO + 1, version: 2 },
   });
   for (const node of cluster.nodes) {
     await cluster.stop(node);

@@ -1,7 +1,6 @@
-/** Processes many keys concurrently, and yields the results in key order. */
-import type { LiveKey } from '../scratch/live-keys.ts';
+/** Processes many items concurrently, and yields the results in the order of the items. */
 
-const KEYS_MAX = 256;
+const ITEMS_MAX = 256;
 /**
  * The limit on the total size of the values in flight. A larger value is processed alone.
  *
@@ -16,9 +15,10 @@ interface Task<Result> {
 }
 
 /** After a failure no new work starts, and the generator rejects once all started work has settled. */
-export async function* inOrder<Result>(
-  keys: AsyncIterable<LiveKey>,
-  work: (key: LiveKey) => Promise<Result>,
+export async function* inOrder<Item, Result>(
+  items: AsyncIterable<Item>,
+  bytesOf: (item: Item) => number,
+  work: (item: Item) => Promise<Result>,
 ): AsyncGenerator<Result, void, undefined> {
   const inFlight: Task<Result>[] = [];
   let bytes = 0;
@@ -30,18 +30,19 @@ export async function* inOrder<Result>(
     return done;
   };
   try {
-    for await (const key of keys) {
+    for await (const item of items) {
+      const itemBytes = bytesOf(item);
       while (
-        inFlight.length >= KEYS_MAX ||
-        (inFlight.length > 0 && bytes + key.bytes > BYTES_MAX)
+        inFlight.length >= ITEMS_MAX ||
+        (inFlight.length > 0 && bytes + itemBytes > BYTES_MAX)
       ) {
         yield await awaitOldest();
       }
-      const result = work(key);
+      const result = work(item);
       // Prevent an unhandled rejection: the promise may reject before its turn to be awaited.
       result.catch(() => undefined);
-      inFlight.push({ bytes: key.bytes, result });
-      bytes += key.bytes;
+      inFlight.push({ bytes: itemBytes, result });
+      bytes += itemBytes;
     }
     while (inFlight.length > 0) yield await awaitOldest();
   } finally {

@@ -1,0 +1,94 @@
+/** A restore on a volume that is too small for it: reads go on, a held lock stays held, and writes come back. */
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { eventually } from '@kvstore/testing';
+import { killLeftovers } from '../../support/node-process.ts';
+import { CASE_MS_MAX, MB, type Shape, SHAPES, SmallStore } from './small-store.ts';
+
+const KEYS = 192;
+const VALUE_BYTES = MB / 4;
+const VOLUME_MB = 420;
+
+afterAll(killLeftovers);
+
+async function writeValues({ kv }: SmallStore): Promise<void> {
+  for (let n = 0; n < KEYS; n++) await kv.put(`app/${n % 2}/${n}`, randomBytes(VALUE_BYTES));
+}
+
+/** Takes space with other files, until each member has so much free. Returns a function that frees it. */
+function leaveFree(
+  { dataDir }: SmallStore,
+  { nodes, isShared }: Shape,
+  megabytes: number,
+): () => void {
+  const volumes = isShared ? [''] : Array.from({ length: nodes }, (_, n) => `node-${n + 1}`);
+  const paths = volumes.map((volume) => {
+    const { bavail, bsize } = statfsSync(join(dataDir, volume));
+    const path = join(dataDir, volume, 'other-file');
+    const freeBytes = megabytes * MB * (isShared ? nodes : 1);
+    writeFileSync(path, Buffer.alloc(Math.max(0, bavail * bsize - freeBytes)));
+    return path;
+  });
+  return () => paths.forEach((path) => rmSync(path));
+}
+
+test.each(SHAPES)(
+  '$title: it is refused first, or waits and can be cancelled, and finishes when there is room',
+  async (shape) => {
+    await using store = new SmallStore(shape, VOLUME_MB);
+    mkdirSync(join(store.path, 'backups'));
+    await store.start({
+      KVSTORE_MEMTABLE_SIZE: '8MB',
+      KVSTORE_BACKUP_FOLDER: join(store.path, 'backups'),
+      KVSTORE_BACKUP_VERIFY: 'false',
+    });
+    const expectUndisturbed = await store.startBystander();
+    const { kv } = store;
+    await writeValues(store);
+    const wanted = (await kv.get('app/1/99'))?.bytes();
+    const { id } = JSON.parse(await store.succeed('backup', 'now', '-o', 'json')) as { id: string };
+    await writeValues(store);
+    const words = ['backup', 'restore', '--backup', id, '--prefix', 'app/', '--replace'];
+    const stateOf = async () => (await kv.call('BackupList', {})).backups?.restore;
+
+    let free = leaveFree(store, shape, shape.isShared ? 100 : 150);
+    const { revision } = await kv.put('probe', 'x');
+    await eventually('the dry run is refused', async () =>
+      /NO_SPACE/.test((await store.run(...words, '--dry-run')).output),
+    );
+    expect((await store.run(...words)).output).toMatch(
+      /Nothing was changed: .* needs about .*NO_SPACE/,
+    );
+    expect((await kv.put('probe', 'x')).revision).toBe(revision + 1);
+    free();
+
+    // Other files take the space once the checks have passed.
+    await eventually(
+      'the dry run passes',
+      async () => (await store.run(...words, '--dry-run')).code === 0,
+    );
+    const watch = kv.watch('app/', { fromRevision: revision, omitLarge: true });
+    const started = kv.call('Restore', { backup: id, prefix: 'app/', replace: true });
+    for await (const _ of watch) break;
+    free = leaveFree(store, shape, 40);
+    await started;
+    const namesRestore = /a restore.*kvstore backup cancel/;
+    await eventually('a refusal names the restore', async () =>
+      namesRestore.test(await store.refusal()),
+    );
+    await store.untilWarning(namesRestore);
+    await store.succeed('backup', 'cancel');
+    await eventually('it has ended', async () => (await stateOf())?.phase === 'failed');
+    expect(await kv.count('app/')).toBe(KEYS);
+    expect(await store.succeed('backup', 'list')).toContain('was not finished');
+
+    free();
+    await eventually('writes resume', async () => (await store.refusal()) === '');
+    await eventually('it is finished', async () => (await store.run(...words)).code === 0);
+    expect((await stateOf())?.written_keys).toBeLessThan(KEYS);
+    expect((await kv.get('app/1/99'))?.bytes()).toEqual(wanted);
+    await expectUndisturbed();
+  },
+  CASE_MS_MAX,
+);
