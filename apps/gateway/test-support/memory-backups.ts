@@ -20,12 +20,15 @@ export class MemoryBackups {
   answer(request: BackupRequest, nowMs: number, revision: number): BackupReport {
     const time = new Date(nowMs).toISOString();
     let [trouble, refused]: (BackupTrouble | undefined)[] = [];
-    if (request.kind === 'restore') {
+    let preview: RestoreState | undefined;
+    if (request.kind === 'restore' || request.kind === 'restore-preview') {
       const { prefix, replace } = request;
       // In this fake, a prefix matches no keys.
       const isEmpty = revision === 0 || prefix !== undefined;
-      if (isEmpty || replace) this.#restore = doneOf(request, time);
-      else refused = { code: 'NOT_EMPTY', message: 'there are keys', remedy: 'Say replace.' };
+      if (!isEmpty && !replace)
+        refused = { code: 'NOT_EMPTY', message: 'there are keys', remedy: 'Say replace.' };
+      else if (request.kind === 'restore') this.#restore = doneOf(request, time);
+      else preview = doneOf(request, time);
     } else if (request.kind === 'make') {
       const id = `${time.slice(0, 19).replaceAll(/[-:]/g, '')}Z-${revision}`;
       const made = { id, time, revision, bytes: BYTES, isEncrypted: true, verifiedAt: undefined };
@@ -48,6 +51,11 @@ export class MemoryBackups {
       archiveLagMs: 0,
       trouble,
       restore: this.#restore,
+      preview,
+      unfinishedRestores:
+        request.kind === 'restore-cancel' && !request.accepts
+          ? ['A restore was not finished.']
+          : [],
       refused,
       isVerifyingAll: request.kind === 'verify-all',
     };
@@ -63,6 +71,8 @@ function doneOf({ from = '', backup = '', ...point }: RestoreRequest, time: stri
     done: 3,
     of: 3,
     keys: 3,
+    writtenKeys: 2,
+    deletedKeys: 1,
     expiredKeys: 2,
     leasedKeys: 1,
     source: { ...source, revision: point.revision ?? 0, time: point.time ?? time },

@@ -275,6 +275,7 @@ async function prepareExamples(): Promise<Examples> {
     // A password would be hashed for each variant.
     UserSet: [{ username: 'ann', roles: ['admin'] }],
     Restore: [{ prefix: 'restored/' }],
+    RestorePreview: [{ prefix: 'restored/' }],
     SinkAdd: [{ name: 'other', destination: 'pull' }],
     // A valid key would restart the node as a cluster.
     Invite: [{ public_key: 'AAAA' }],

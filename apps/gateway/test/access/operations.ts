@@ -139,6 +139,8 @@ export const rows: Readonly<Record<OperationName, Row>> = {
   Backup: { request: {}, needs: ['backup:write'] },
   BackupVerifyAll: { request: {}, needs: ['backup:write'] },
   BackupVerify: { request: { id: '20261223T020000Z-1042' }, needs: ['backup:write'] },
+  RestorePreview: { request: { prefix: 'own/' }, needs: ['backup:write', 'kvstore:write'] },
+  RestoreCancel: { request: {}, needs: ['backup:write'] },
   Restore: { request: { prefix: 'own/' }, needs: ['backup:write', 'kvstore:write'] },
   WhoAmI: { request: {}, needs: [] },
   RoleList: { request: {}, needs: ['cluster:access'] },

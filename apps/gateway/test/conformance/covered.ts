@@ -2,7 +2,15 @@
 import type { OperationName } from '@kvstore/api';
 import type { OperationCases } from './case.ts';
 import { aggregate, usage } from './cases/analytics.ts';
-import { backup, backupList, backupVerify, backupVerifyAll, restore } from './cases/backups.ts';
+import {
+  backup,
+  backupList,
+  backupVerify,
+  backupVerifyAll,
+  restore,
+  restoreCancel,
+  restorePreview,
+} from './cases/backups.ts';
 import { batchDelete, batchGet, batchPut } from './cases/batch.ts';
 import { deleteRange } from './cases/delete-range.ts';
 import { history } from './cases/history.ts';
@@ -116,5 +124,7 @@ const covered: Readonly<Record<Exclude<OperationName, Elsewhere>, OperationCases
   BackupVerify: backupVerify,
   BackupVerifyAll: backupVerifyAll,
   Restore: restore,
+  RestorePreview: restorePreview,
+  RestoreCancel: restoreCancel,
 };
 export const coveredOperations = Object.values(covered);

@@ -347,11 +347,19 @@ type KVStoreClient interface {
 	// `health` once `verifying_all` is false.
 	// Example: {}
 	BackupVerifyAll(ctx context.Context, in *BackupVerifyAllRequest, opts ...grpc.CallOption) (*BackupVerifyAllResponse, error)
-	// Restores all keys, or some, to an earlier state. The restore point is the latest archived state, a time, a
+	// Restores all keys, or some, to an earlier state. Only keys that differ are changed.
+	// The restore point is the latest archived state, a time, a
 	// revision, or a backup. The restore runs in the background, and the list of backups shows its progress. If the call
 	// fails with CONDITION_FAILED or INVALID_ARGUMENT, nothing was changed.
 	// Example: {"time": "2026-12-23T02:00:00Z", "prefix": "example/"}
 	Restore(ctx context.Context, in *RestoreRequest, opts ...grpc.CallOption) (*RestoreResponse, error)
+	// Counts what a restore would write and delete, and changes nothing. It is refused whenever that restore would be. The
+	// dry run continues in the background, and the list of backups has its progress and result in `restore_preview`.
+	// Example: {"time": "2026-12-23T02:00:00Z", "prefix": "example/"}
+	RestorePreview(ctx context.Context, in *RestoreRequest, opts ...grpc.CallOption) (*RestoreResponse, error)
+	// Stops the running restore. Each key keeps its old or its restored value, and the same restore can finish it later.
+	// Example: {}
+	RestoreCancel(ctx context.Context, in *RestoreCancelRequest, opts ...grpc.CallOption) (*RestoreCancelResponse, error)
 	// Shows the caller's identity, and what its roles allow.
 	// Example: {}
 	WhoAmI(ctx context.Context, in *WhoAmIRequest, opts ...grpc.CallOption) (*WhoAmIResponse, error)
@@ -1217,6 +1225,24 @@ func (c *kVStoreClient) Restore(ctx context.Context, in *RestoreRequest, opts ..
 	return out, nil
 }
 
+func (c *kVStoreClient) RestorePreview(ctx context.Context, in *RestoreRequest, opts ...grpc.CallOption) (*RestoreResponse, error) {
+	out := new(RestoreResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/RestorePreview", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) RestoreCancel(ctx context.Context, in *RestoreCancelRequest, opts ...grpc.CallOption) (*RestoreCancelResponse, error) {
+	out := new(RestoreCancelResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/RestoreCancel", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *kVStoreClient) WhoAmI(ctx context.Context, in *WhoAmIRequest, opts ...grpc.CallOption) (*WhoAmIResponse, error) {
 	out := new(WhoAmIResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/WhoAmI", in, out, opts...)
@@ -1632,11 +1658,19 @@ type KVStoreServer interface {
 	// `health` once `verifying_all` is false.
 	// Example: {}
 	BackupVerifyAll(context.Context, *BackupVerifyAllRequest) (*BackupVerifyAllResponse, error)
-	// Restores all keys, or some, to an earlier state. The restore point is the latest archived state, a time, a
+	// Restores all keys, or some, to an earlier state. Only keys that differ are changed.
+	// The restore point is the latest archived state, a time, a
 	// revision, or a backup. The restore runs in the background, and the list of backups shows its progress. If the call
 	// fails with CONDITION_FAILED or INVALID_ARGUMENT, nothing was changed.
 	// Example: {"time": "2026-12-23T02:00:00Z", "prefix": "example/"}
 	Restore(context.Context, *RestoreRequest) (*RestoreResponse, error)
+	// Counts what a restore would write and delete, and changes nothing. It is refused whenever that restore would be. The
+	// dry run continues in the background, and the list of backups has its progress and result in `restore_preview`.
+	// Example: {"time": "2026-12-23T02:00:00Z", "prefix": "example/"}
+	RestorePreview(context.Context, *RestoreRequest) (*RestoreResponse, error)
+	// Stops the running restore. Each key keeps its old or its restored value, and the same restore can finish it later.
+	// Example: {}
+	RestoreCancel(context.Context, *RestoreCancelRequest) (*RestoreCancelResponse, error)
 	// Shows the caller's identity, and what its roles allow.
 	// Example: {}
 	WhoAmI(context.Context, *WhoAmIRequest) (*WhoAmIResponse, error)
@@ -1941,6 +1975,12 @@ func (UnimplementedKVStoreServer) BackupVerifyAll(context.Context, *BackupVerify
 }
 func (UnimplementedKVStoreServer) Restore(context.Context, *RestoreRequest) (*RestoreResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Restore not implemented")
+}
+func (UnimplementedKVStoreServer) RestorePreview(context.Context, *RestoreRequest) (*RestoreResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method RestorePreview not implemented")
+}
+func (UnimplementedKVStoreServer) RestoreCancel(context.Context, *RestoreCancelRequest) (*RestoreCancelResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method RestoreCancel not implemented")
 }
 func (UnimplementedKVStoreServer) WhoAmI(context.Context, *WhoAmIRequest) (*WhoAmIResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method WhoAmI not implemented")
@@ -3587,6 +3627,42 @@ func _KVStore_Restore_Handler(srv interface{}, ctx context.Context, dec func(int
 	return interceptor(ctx, in, info, handler)
 }
 
+func _KVStore_RestorePreview_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RestoreRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).RestorePreview(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/RestorePreview",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).RestorePreview(ctx, req.(*RestoreRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_RestoreCancel_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RestoreCancelRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).RestoreCancel(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/RestoreCancel",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).RestoreCancel(ctx, req.(*RestoreCancelRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _KVStore_WhoAmI_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(WhoAmIRequest)
 	if err := dec(in); err != nil {
@@ -4104,6 +4180,14 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Restore",
 			Handler:    _KVStore_Restore_Handler,
+		},
+		{
+			MethodName: "RestorePreview",
+			Handler:    _KVStore_RestorePreview_Handler,
+		},
+		{
+			MethodName: "RestoreCancel",
+			Handler:    _KVStore_RestoreCancel_Handler,
 		},
 		{
 			MethodName: "WhoAmI",

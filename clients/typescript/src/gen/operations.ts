@@ -2432,6 +2432,8 @@ export interface BackupEntry {
   readonly verified_files_only?: boolean;
   /** True if a file of the backup is missing or unreadable, or if the backup failed verification. */
   readonly damaged?: boolean;
+  /** True if the backup was made while a restore was unfinished, so that it has old and restored keys. */
+  readonly half_restored?: boolean;
 }
 
 export interface BackupJob {
@@ -2482,17 +2484,14 @@ export interface RestoredSettings {
 export interface RestoreState {
   /** The time when the restore was requested, which is unique to this restore. */
   readonly since?: string;
-  /**
-   * The phase of the restore: "waiting", "choosing", "reading", "replaying", "removing", "copying", "comparing", "done"
-   * or "failed".
-   */
+  /** The phase of the restore: "waiting", "choosing", "reading", "replaying", "comparing", "copying", "done" or "failed". */
   readonly phase?: string;
   /** The progress of the current phase, in bytes, log entries or keys, depending on the phase. */
   readonly done?: number;
   readonly of?: number;
   /** The origin of the restored data, once it is known. */
   readonly source?: RestoreSource;
-  /** The number of restored keys. */
+  /** The number of the backup's keys that the range has after the restore, including those that needed no write. */
   readonly keys?: number;
   /** The number of keys skipped because they had expired. */
   readonly expired_keys?: number;
@@ -2514,6 +2513,12 @@ export interface RestoreState {
    * credentials.
    */
   readonly ticket?: string;
+  /** The number of keys that were written so far. For a dry run, the number that a restore would write. */
+  readonly written_keys?: number;
+  /** The number of keys that were deleted so far. For a dry run, the number that a restore would delete. */
+  readonly deleted_keys?: number;
+  /** An estimate of the disk space that the changes take on each member, in bytes. */
+  readonly needed_bytes?: number;
 }
 
 /** Whether a destination can be restored from. */
@@ -2605,6 +2610,10 @@ export interface Backups {
    * service is older than 0.4.0.
    */
   readonly restorable?: RestorableTimes;
+  /** The state of the running dry run of a restore, or else of the last one. */
+  readonly restore_preview?: RestoreState;
+  /** One text for each restore that has stopped halfway, with the ways to finish or undo it. */
+  readonly unfinished_restores?: readonly string[];
 }
 
 export interface BackupListRequest {
@@ -2656,8 +2665,8 @@ export interface RestoreRequest {
    */
   readonly from?: string;
   /**
-   * If true, existing keys in the restored range are deleted, except those attached to live leases. By default, the
-   * range must be empty.
+   * If true, keys of the range that differ from the backup are overwritten or deleted, except those attached to live
+   * leases. By default, the range must be empty.
    */
   readonly replace?: boolean;
   /** Confirms that the whole store is restored. Required with `replace` if neither `only_namespace` nor `prefix` is set. */
@@ -2666,6 +2675,18 @@ export interface RestoreRequest {
 
 export interface RestoreResponse {
   readonly restore?: RestoreState;
+}
+
+export interface RestoreCancelRequest {
+  /**
+   * If true, the keys of unfinished restores are accepted as they are, so that later backups are not marked as half
+   * restored. Default: the mark stays until a restore of that range has finished.
+   */
+  readonly accept?: boolean;
+}
+
+export interface RestoreCancelResponse {
+  readonly backups?: Backups;
 }
 
 export interface EncryptedBytes {
@@ -3233,11 +3254,19 @@ export interface Operations {
    */
   readonly BackupVerifyAll: { readonly request: BackupVerifyAllRequest; readonly reply: BackupVerifyAllResponse };
   /**
-   * Restores all keys, or some, to an earlier state. The restore point is the latest archived state, a time, a
+   * Restores all keys, or some, to an earlier state. Only keys that differ are changed.
+   * The restore point is the latest archived state, a time, a
    * revision, or a backup. The restore runs in the background, and the list of backups shows its progress. If the call
    * fails with CONDITION_FAILED or INVALID_ARGUMENT, nothing was changed.
    */
   readonly Restore: { readonly request: RestoreRequest; readonly reply: RestoreResponse };
+  /**
+   * Counts what a restore would write and delete, and changes nothing. It is refused whenever that restore would be. The
+   * dry run continues in the background, and the list of backups has its progress and result in `restore_preview`.
+   */
+  readonly RestorePreview: { readonly request: RestoreRequest; readonly reply: RestoreResponse };
+  /** Stops the running restore. Each key keeps its old or its restored value, and the same restore can finish it later. */
+  readonly RestoreCancel: { readonly request: RestoreCancelRequest; readonly reply: RestoreCancelResponse };
   /** Shows the caller's identity, and what its roles allow. */
   readonly WhoAmI: { readonly request: WhoAmIRequest; readonly reply: WhoAmIResponse };
   /** Lists the roles. */
@@ -3359,6 +3388,8 @@ export const routes = {
   BackupVerify: {"method":"POST","path":"/api/v1/admin/backups/{id}/verify","body":"","answer":"backups","once":false,"namespaced":false,"hasConsistency":false},
   BackupVerifyAll: {"method":"POST","path":"/api/v1/admin/backups/verify","body":"","answer":"backups","once":false,"namespaced":false,"hasConsistency":false},
   Restore: {"method":"POST","path":"/api/v1/admin/restore","body":"*","answer":"restore","once":false,"namespaced":false,"hasConsistency":false},
+  RestorePreview: {"method":"POST","path":"/api/v1/admin/restore/preview","body":"*","answer":"restore","once":false,"namespaced":false,"hasConsistency":false},
+  RestoreCancel: {"method":"POST","path":"/api/v1/admin/restore/cancel","body":"*","answer":"backups","once":false,"namespaced":false,"hasConsistency":false},
   WhoAmI: {"method":"GET","path":"/api/v1/whoami","body":"","answer":"","once":false,"namespaced":false,"hasConsistency":false},
   RoleList: {"method":"GET","path":"/api/v1/admin/roles","body":"","answer":"","once":false,"namespaced":false,"hasConsistency":false},
   RoleSet: {"method":"PUT","path":"/api/v1/admin/roles/{role}","body":"*","answer":"","once":false,"namespaced":false,"hasConsistency":false},

@@ -133,6 +133,8 @@ const OPERATIONS: Readonly<Record<OperationName | 'Watch', Coverage>> = {
   BackupVerify: ADMINISTRATION,
   BackupVerifyAll: ADMINISTRATION,
   Restore: CIRCUMSTANCE,
+  RestorePreview: ADMINISTRATION,
+  RestoreCancel: ADMINISTRATION,
   WhoAmI: ADMINISTRATION,
   RoleList: ADMINISTRATION,
   RoleSet: CIRCUMSTANCE,

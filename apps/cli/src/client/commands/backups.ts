@@ -15,7 +15,7 @@ import { ExitCode } from '../exit-codes.ts';
 import type { Row } from '../output.ts';
 import { failAfter } from '../partial-failure.ts';
 import type { Session } from '../session.ts';
-import { formatProgress } from './restore.ts';
+import { cancelRestore, formatProgress } from './restore.ts';
 
 const POLL_MS = 100;
 /** The maximum number of consecutive replies that report neither progress nor a result. */
@@ -52,13 +52,17 @@ const list: ClientCommand = {
     const { entries, running, trouble, restore, copy } = status;
     await session.output.printRows(entries.map(rowOf));
     if (running) {
-      const progress = running.job === 'restore' && restore ? `: ${formatProgress(restore)}` : '';
+      const active = [restore, status.restore_preview].find(
+        (each) => each && each.phase !== 'done' && each.phase !== 'failed',
+      );
+      const progress = running.job === 'restore' && active ? `: ${formatProgress(active)}` : '';
       process.stderr.write(`running: ${running.job}, since ${running.since}${progress}\n`);
     }
     if (copy) process.stderr.write(`copy: ${formatCopy(copy)}\n`);
     for (const each of healthOfDestinations(status))
       process.stderr.write(`${formatHealth(each)}\n`);
     for (const each of periodsOf(status)) process.stderr.write(`${formatPeriod(each)}\n`);
+    for (const each of status.unfinished_restores ?? []) notice(each);
     if (trouble) notice(`${trouble.message}. ${trouble.remedy}`);
     if (copy?.trouble) notice(`copying fails: ${copy.trouble.message}. ${copy.trouble.remedy}`);
   },
@@ -120,7 +124,7 @@ const verify: ClientCommand = {
   },
 };
 
-export const backupCommands: readonly ClientCommand[] = [list, backupNow, verify];
+export const backupCommands: readonly ClientCommand[] = [list, backupNow, verify, cancelRestore];
 
 /**
  * Prints the restorable time ranges. Fails if the ranges of a destination are unknown, because
@@ -292,6 +296,7 @@ function rowOf({
   verified_at,
   verified_files_only,
   damaged,
+  half_restored,
 }: BackupEntry): Row {
   return {
     id,
@@ -302,5 +307,6 @@ function rowOf({
     verified: verified_at ?? '',
     files_only: verified_files_only === true,
     damaged: damaged === true,
+    half_restored: half_restored === true,
   };
 }

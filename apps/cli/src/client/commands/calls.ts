@@ -92,9 +92,12 @@ function openWatch(kv: KvClient, request: WatchFields) {
  */
 function checkRequest(name: ApiOperation, request: object, given: Arguments): void {
   const namespace = given.text('namespace');
-  // `operationHasNamespace` is true for `Restore`, but its request has `only_namespace` instead of a
+  // `operationHasNamespace` is true for restores, but their request has `only_namespace` instead of a
   // `namespace` field.
-  if (namespace !== undefined && (!operationHasNamespace(name) || name === 'Restore')) {
+  if (
+    namespace !== undefined &&
+    (!operationHasNamespace(name) || name === 'Restore' || name === 'RestorePreview')
+  ) {
     throw new UsageError(`--namespace has no effect: ${name} has no namespace field`);
   }
   const fields = request as { readonly namespace?: unknown; readonly only_namespace?: unknown };

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvError, type ReplyOf } from '@kvstore/client';
 import { type Arguments, UsageError } from '@kvstore/config';
+import { sizeText } from '@kvstore/std';
 import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';
 import { STORE_WIDE_NAMESPACE_HELP, type ClientCommand } from '../client-command.ts';
@@ -23,10 +24,10 @@ export const restore: ClientCommand = {
   name: 'backup restore',
   namespaceHelp: STORE_WIDE_NAMESPACE_HELP,
   usage: '',
-  operations: ['Restore'],
+  operations: ['Restore', 'RestorePreview'],
   summary: 'Restores this cluster, or a lost one, to a point in time',
   details:
-    'Without a time or a revision, the command restores the latest state that was archived. Without --namespace and --prefix it restores everything, and the cluster must be empty unless --replace and --all are given. The restore continues if this command is interrupted: kvstore backup list shows its progress.',
+    'Without a time or a revision, the command restores the latest state that was archived. Without --namespace and --prefix it restores everything, and the cluster must be empty unless --replace and --all are given. Only keys that differ are changed. The restore continues if this command is interrupted: kvstore backup list shows its progress, and kvstore backup cancel stops it.',
   options: {
     time: {
       value: 'TIME',
@@ -39,14 +40,19 @@ export const restore: ClientCommand = {
     all: { text: 'all namespaces; needed to --replace everything', excludes: ['prefix'] },
     from: { value: 'CLUSTER', text: 'id or name of the old cluster, if there are several' },
     replace: {
-      text: 'removes the existing keys, except locks and other keys of live leases',
+      text: 'overwrites and deletes keys that differ, except locks and other keys of live leases',
+    },
+    'dry-run': {
+      text: 'counts the keys to write and delete, and changes nothing',
+      excludes: ['no-wait'],
     },
     'no-wait': { text: 'returns once the restore has started', excludes: ['progress'] },
     progress: { text: 'reports progress, even without a terminal' },
   },
   async run(session, args) {
+    const isDryRun = args.has('dry-run');
     const { restore: initialState } = await session.kv
-      .call('Restore', requestOf(args, session.chosenNamespace))
+      .call(isDryRun ? 'RestorePreview' : 'Restore', requestOf(args, session.chosenNamespace))
       .catch(rethrowRefusal);
     if (initialState === undefined)
       throw new CommandError(
@@ -56,11 +62,38 @@ export const restore: ClientCommand = {
       );
     const state = args.has('no-wait')
       ? initialState
-      : await waitForRestore(session, initialState, new Progress('', args.has('progress')));
+      : await waitForRestore(
+          session,
+          initialState,
+          isDryRun ? 'restore_preview' : 'restore',
+          new Progress('', args.has('progress')),
+        );
     for (const warning of state.warnings ?? []) warn(warning);
     if (session.output.isJson) return session.output.printJson(state);
-    const lines = state.phase === 'done' ? resultLines(state) : startedLines(state);
+    const linesOf = isDryRun ? previewLines : resultLines;
+    const lines = state.phase === 'done' ? linesOf(state) : startedLines(state);
     await session.output.write(`${lines.join('\n')}\n`);
+  },
+};
+
+export const cancelRestore: ClientCommand = {
+  name: 'backup cancel',
+  usage: '',
+  operations: ['RestoreCancel'],
+  summary: 'Stops the running restore',
+  details:
+    'Each key keeps its old or its restored value, and the same restore finishes the rest. Until then, new backups are marked as half restored.',
+  options: {
+    accept: { text: 'keeps the keys of unfinished restores as they are, and removes the mark' },
+  },
+  async run({ kv, output }, args) {
+    const request = { accept: args.has('accept') };
+    const { backups = {} } = await kv.call('RestoreCancel', request).catch(rethrowRefusal);
+    const { restore: last, unfinished_restores: unfinished = [] } = backups;
+    if (output.isJson) return output.printJson({ restore: last, unfinished_restores: unfinished });
+    const isStopping = last !== undefined && last.phase !== 'done' && last.phase !== 'failed';
+    const result = isStopping ? 'The restore is stopping.' : 'No restore is running now.';
+    await output.write(`${[result, ...unfinished].join('\n')}\n`);
   },
 };
 
@@ -93,7 +126,7 @@ function requestOf(args: Arguments, chosenNamespace: string | undefined) {
     }
     if (args.has('replace')) {
       throw new UsageError(
-        '--replace alone would remove the keys of every namespace: add --namespace or --prefix, or --all to replace everything',
+        '--replace alone would replace the keys of every namespace: add --namespace or --prefix, or --all to replace everything',
       );
     }
   }
@@ -113,6 +146,7 @@ function requestOf(args: Arguments, chosenNamespace: string | undefined) {
 async function waitForRestore(
   { kv }: Session,
   initialState: State,
+  field: 'restore' | 'restore_preview',
   progress: Progress,
 ): Promise<State> {
   // A restore may replace the users, and so invalidate this command's credentials. Polls therefore
@@ -128,7 +162,7 @@ async function waitForRestore(
     progress.report(() => `${formatProgress(polledState)}${timeLeftText}`);
     await sleep(POLL_MS);
     try {
-      state = (await kv.call('BackupList', pollRequest)).backups?.restore ?? {};
+      state = (await kv.call('BackupList', pollRequest)).backups?.[field] ?? {};
       lastReplyMs = performance.now();
     } catch (error) {
       const isTransient = error instanceof KvError && error.retryable;
@@ -142,7 +176,7 @@ async function waitForRestore(
   if (state.phase === 'done') return state;
   const { trouble } = await withFailedKeyNamed(kv, state);
   const { message = '', remedy = '', code = '' } = trouble ?? {};
-  throw restoreError(`${message}. ${remedy}`, code);
+  throw restoreError(`${message}. ${remedy}`.trim(), code);
 }
 
 /**
@@ -198,20 +232,40 @@ function startedLines({ since }: State): readonly string[] {
   return [`The restore started at ${since}: kvstore backup list shows its progress.`];
 }
 
+function previewLines(state: State): readonly string[] {
+  const { source: { revision = 0, time = '' } = {}, needed_bytes: bytes = 0 } = state;
+  const { written_keys: written = 0, deleted_keys: deleted = 0 } = state;
+  return [
+    `Compared ${formatKeyCount(state.keys ?? 0)} as of ${time}, revision ${revision}.`,
+    ...sourceLines(state),
+    `The restore would write ${formatKeyCount(written)}, and delete ${formatKeyCount(deleted)}. Nothing was changed.`,
+    ...(bytes > 0 ? [`It needs about ${sizeText(bytes)} of disk space on each member.`] : []),
+  ];
+}
+
 function resultLines(state: State): readonly string[] {
-  const { source = {}, keys = 0, expired_keys: expired = 0, leased_keys: leased = 0 } = state;
-  const kept = state.kept_keys ?? 0;
-  const { cluster = '', cluster_id: id = '', revision = 0, time = '', backup = '' } = source;
+  const { source: { revision = 0, time = '' } = {}, keys = 0 } = state;
+  const { written_keys: written = 0, deleted_keys: deleted = 0 } = state;
   return [
     `Restored ${formatKeyCount(keys)} as of ${time}, revision ${revision}.`,
+    ...sourceLines(state),
+    `Wrote ${formatKeyCount(written)} that differed, and deleted ${formatKeyCount(deleted)}.`,
+    ...settingsLines(state),
+    `The cluster is at revision ${state.new_revision}.`,
+  ];
+}
+
+function sourceLines(state: State): readonly string[] {
+  const { source = {}, expired_keys: expired = 0, leased_keys: leased = 0 } = state;
+  const kept = state.kept_keys ?? 0;
+  const { cluster = '', cluster_id: id = '', backup = '' } = source;
+  return [
     `They come from the cluster ${cluster} (${id}), and its backup ${backup}.`,
     ...(expired > 0 ? [`Left out ${formatKeyCount(expired)}: their time to live had passed.`] : []),
     ...(leased > 0
       ? [`Left out ${formatKeyCount(leased)}: they expire with leases of the old cluster.`]
       : []),
     ...(kept > 0 ? [`Kept ${formatKeyCount(kept)} of live leases, such as locks.`] : []),
-    ...settingsLines(state),
-    `The cluster is at revision ${state.new_revision}.`,
   ];
 }
 

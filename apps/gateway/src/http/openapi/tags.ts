@@ -79,6 +79,8 @@ const TAG_OF: Readonly<Record<TaggedOperationName, keyof typeof CORE_TAGS>> = {
   BackupVerify: 'Backups',
   BackupVerifyAll: 'Backups',
   Restore: 'Backups',
+  RestorePreview: 'Backups',
+  RestoreCancel: 'Backups',
 
   EncryptionStatus: 'Security',
   EncryptionReseal: 'Security',

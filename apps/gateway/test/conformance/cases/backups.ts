@@ -142,3 +142,36 @@ export const restore: OperationCases = {
     ],
   },
 };
+
+export const restorePreview: OperationCases = {
+  method: 'RestorePreview',
+  route: 'POST /api/v1/admin/restore/preview',
+  answer: 'restore',
+  isInGraphql: false,
+  cases: {
+    'the counts of the changes': [
+      {
+        ask: { prefix: 'a/', replace: true },
+        reply: { restore: { phase: 'done', written_keys: 2, deleted_keys: 1 } },
+      },
+    ],
+    'what a restore would refuse': [
+      { put: 'a' },
+      { ask: {}, reply: 'CONDITION_FAILED', reason: 'NOT_EMPTY' },
+      { ask: { replace: true }, reply: 'INVALID_ARGUMENT', says: /`all` in a request/ },
+    ],
+  },
+};
+
+export const restoreCancel: OperationCases = {
+  method: 'RestoreCancel',
+  route: 'POST /api/v1/admin/restore/cancel',
+  answer: 'backups',
+  isInGraphql: false,
+  cases: {
+    'the mark of an unfinished restore stays until it is accepted': [
+      { ask: {}, reply: { backups: { unfinished_restores: ['A restore was not finished.'] } } },
+      { ask: { accept: true }, reply: { backups: { target: '/backups' } } },
+    ],
+  },
+};

@@ -91,7 +91,9 @@ export const declarationTexts = (): DeclarationTexts => ({
     "Backup": "Starts a backup, unless one is running. The backup is complete when it appears in the list of backups.",
     "BackupVerify": "Restores a backup into a folder of the backup service, and compares its keys with the cluster.",
     "BackupVerifyAll": "Proves that the latest state can be restored from each destination, and repairs damage. The list of backups has the result in `health` once `verifying_all` is false.",
-    "Restore": "Restores all keys, or some, to an earlier state. The restore point is the latest archived state, a time, a revision, or a backup. The restore runs in the background, and the list of backups shows its progress. If the call fails with CONDITION_FAILED or INVALID_ARGUMENT, nothing was changed.",
+    "Restore": "Restores all keys, or some, to an earlier state. Only keys that differ are changed. The restore point is the latest archived state, a time, a revision, or a backup. The restore runs in the background, and the list of backups shows its progress. If the call fails with CONDITION_FAILED or INVALID_ARGUMENT, nothing was changed.",
+    "RestorePreview": "Counts what a restore would write and delete, and changes nothing. It is refused whenever that restore would be. The dry run continues in the background, and the list of backups has its progress and result in `restore_preview`.",
+    "RestoreCancel": "Stops the running restore. Each key keeps its old or its restored value, and the same restore can finish it later.",
     "WhoAmI": "Shows the caller's identity, and what its roles allow.",
     "RoleList": "Lists the roles.",
     "RoleSet": "Creates a role, or replaces its permissions.",
@@ -687,6 +689,8 @@ export const declarationTexts = (): DeclarationTexts => ({
     "Backups.health": "The result of verifying this backup destination. Unset if verification is off.",
     "Backups.verifying_all": "Whether BackupVerifyAll is running.",
     "Backups.restorable": "The times that can be restored from this destination. Unset if the destination cannot be read now, or the backup service is older than 0.4.0.",
+    "Backups.restore_preview": "The state of the running dry run of a restore, or else of the last one.",
+    "Backups.unfinished_restores": "One text for each restore that has stopped halfway, with the ways to finish or undo it.",
     "RestorableTimes.ranges": "The ranges that can be restored, the oldest first.",
     "RestorableTimes.gaps": "The periods whose log is missing or damaged, the oldest first.",
     "RestorableRange.from": "The time from which a restore is sure to be possible. If it equals `to`, restore the backup by its id.",
@@ -712,6 +716,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "BackupEntry.verified_at": "The time when the backup was last verified, by restoring it and comparing it with the cluster.",
     "BackupEntry.verified_files_only": "True if the last verification checked only the files, because the cluster no longer had the backup's revision to compare with, or the disk had no room for a trial restore.",
     "BackupEntry.damaged": "True if a file of the backup is missing or unreadable, or if the backup failed verification.",
+    "BackupEntry.half_restored": "True if the backup was made while a restore was unfinished, so that it has old and restored keys.",
     "BackupJob.job": "The type of the job: \"backup\", \"verification\", \"retention\" or \"restore\".",
     "BackupTrouble.remedy": "The recommended action to fix the error.",
     "BackupListRequest.restore_ticket": "The `ticket` returned by Restore. If set, the response contains only that restore, and REST needs no credentials. gRPC always needs them.",
@@ -721,13 +726,14 @@ export const declarationTexts = (): DeclarationTexts => ({
     "RestoreRequest.only_namespace": "Selects only keys in this namespace. Default: all namespaces, or \"default\" if `prefix` is set.",
     "RestoreRequest.prefix": "Restores only keys with this prefix. Default: all keys.",
     "RestoreRequest.from": "The id or name of the cluster whose backups are restored. Required if the destination has backups of several clusters.",
-    "RestoreRequest.replace": "If true, existing keys in the restored range are deleted, except those attached to live leases. By default, the range must be empty.",
+    "RestoreRequest.replace": "If true, keys of the range that differ from the backup are overwritten or deleted, except those attached to live leases. By default, the range must be empty.",
     "RestoreRequest.all": "Confirms that the whole store is restored. Required with `replace` if neither `only_namespace` nor `prefix` is set.",
+    "RestoreCancelRequest.accept": "If true, the keys of unfinished restores are accepted as they are, so that later backups are not marked as half restored. Default: the mark stays until a restore of that range has finished.",
     "RestoreState.since": "The time when the restore was requested, which is unique to this restore.",
-    "RestoreState.phase": "The phase of the restore: \"waiting\", \"choosing\", \"reading\", \"replaying\", \"removing\", \"copying\", \"comparing\", \"done\" or \"failed\".",
+    "RestoreState.phase": "The phase of the restore: \"waiting\", \"choosing\", \"reading\", \"replaying\", \"comparing\", \"copying\", \"done\" or \"failed\".",
     "RestoreState.done": "The progress of the current phase, in bytes, log entries or keys, depending on the phase.",
     "RestoreState.source": "The origin of the restored data, once it is known.",
-    "RestoreState.keys": "The number of restored keys.",
+    "RestoreState.keys": "The number of the backup's keys that the range has after the restore, including those that needed no write.",
     "RestoreState.expired_keys": "The number of keys skipped because they had expired.",
     "RestoreState.leased_keys": "The number of keys skipped because they were attached to a lease of the backed-up cluster.",
     "RestoreState.new_revision": "The current revision of the cluster after the restore.",
@@ -736,6 +742,9 @@ export const declarationTexts = (): DeclarationTexts => ({
     "RestoreState.settings": "The outcome of the restore for users, roles and other settings, once it is known.",
     "RestoreState.warnings": "Warnings about results that may be unintended, such as protected keys restored into a store without users.",
     "RestoreState.ticket": "A ticket for tracking the restore even if it restores users, who make credentials necessary. Pass it as `restore_ticket`, until ten minutes after the restore ends. Returned only when a restore is started without credentials.",
+    "RestoreState.written_keys": "The number of keys that were written so far. For a dry run, the number that a restore would write.",
+    "RestoreState.deleted_keys": "The number of keys that were deleted so far. For a dry run, the number that a restore would delete.",
+    "RestoreState.needed_bytes": "An estimate of the disk space that the changes take on each member, in bytes.",
     "RestoredSettings": "The outcome of a restore for each kind of setting: \"restored\" (from the backup), \"merged\" (from the backup and the cluster), \"kept\" (the cluster's own), \"skipped\" (only the backup has any, and they were not restored) or \"none\" (neither has any).",
     "RestoredSettings.limits": "The outcome of the restore for the rate limits of namespaces.",
     "RestoredSettings.retention": "The outcome of the restore for the history retention policy. The default policy counts as no setting.",
@@ -1308,6 +1317,15 @@ export const declarationTexts = (): DeclarationTexts => ({
         "time": "2026-12-23T02:00:00Z",
         "prefix": "example/"
       }
+    ],
+    "RestorePreview": [
+      {
+        "time": "2026-12-23T02:00:00Z",
+        "prefix": "example/"
+      }
+    ],
+    "RestoreCancel": [
+      {}
     ],
     "WhoAmI": [
       {}

@@ -2511,6 +2511,8 @@ export interface BackupEntry {
   readonly verified_files_only: boolean;
   /** True if a file of the backup is missing or unreadable, or if the backup failed verification. */
   readonly damaged: boolean;
+  /** True if the backup was made while a restore was unfinished, so that it has old and restored keys. */
+  readonly half_restored: boolean;
 }
 
 export interface BackupJob {
@@ -2561,17 +2563,14 @@ export interface RestoredSettings {
 export interface RestoreState {
   /** The time when the restore was requested, which is unique to this restore. */
   readonly since: number | undefined;
-  /**
-   * The phase of the restore: "waiting", "choosing", "reading", "replaying", "removing", "copying", "comparing", "done"
-   * or "failed".
-   */
+  /** The phase of the restore: "waiting", "choosing", "reading", "replaying", "comparing", "copying", "done" or "failed". */
   readonly phase: string;
   /** The progress of the current phase, in bytes, log entries or keys, depending on the phase. */
   readonly done: number;
   readonly of: number | undefined;
   /** The origin of the restored data, once it is known. */
   readonly source: RestoreSource | undefined;
-  /** The number of restored keys. */
+  /** The number of the backup's keys that the range has after the restore, including those that needed no write. */
   readonly keys: number;
   /** The number of keys skipped because they had expired. */
   readonly expired_keys: number;
@@ -2593,6 +2592,12 @@ export interface RestoreState {
    * credentials.
    */
   readonly ticket: string | undefined;
+  /** The number of keys that were written so far. For a dry run, the number that a restore would write. */
+  readonly written_keys: number;
+  /** The number of keys that were deleted so far. For a dry run, the number that a restore would delete. */
+  readonly deleted_keys: number;
+  /** An estimate of the disk space that the changes take on each member, in bytes. */
+  readonly needed_bytes: number;
 }
 
 /** Whether a destination can be restored from. */
@@ -2684,6 +2689,10 @@ export interface Backups {
    * service is older than 0.4.0.
    */
   readonly restorable: RestorableTimes | undefined;
+  /** The state of the running dry run of a restore, or else of the last one. */
+  readonly restore_preview: RestoreState | undefined;
+  /** One text for each restore that has stopped halfway, with the ways to finish or undo it. */
+  readonly unfinished_restores: readonly string[];
 }
 
 export interface BackupListRequest {
@@ -2735,8 +2744,8 @@ export interface RestoreRequest {
    */
   readonly from: string;
   /**
-   * If true, existing keys in the restored range are deleted, except those attached to live leases. By default, the
-   * range must be empty.
+   * If true, keys of the range that differ from the backup are overwritten or deleted, except those attached to live
+   * leases. By default, the range must be empty.
    */
   readonly replace: boolean;
   /** Confirms that the whole store is restored. Required with `replace` if neither `only_namespace` nor `prefix` is set. */
@@ -2745,6 +2754,18 @@ export interface RestoreRequest {
 
 export interface RestoreResponse {
   readonly restore: RestoreState | undefined;
+}
+
+export interface RestoreCancelRequest {
+  /**
+   * If true, the keys of unfinished restores are accepted as they are, so that later backups are not marked as half
+   * restored. Default: the mark stays until a restore of that range has finished.
+   */
+  readonly accept: boolean;
+}
+
+export interface RestoreCancelResponse {
+  readonly backups: Backups | undefined;
 }
 
 export interface EncryptedBytes {

@@ -1347,6 +1347,7 @@ const BackupEntry = message('BackupEntry', [
   ['verified_at', 6, 'time', 'optional'],
   ['verified_files_only', 7, 'bool', 'one'],
   ['damaged', 8, 'bool', 'one'],
+  ['half_restored', 9, 'bool', 'one'],
 ]);
 const BackupJob = message('BackupJob', [
   ['job', 1, 'text', 'one'],
@@ -1388,6 +1389,9 @@ const RestoreState = message('RestoreState', [
   ['settings', 12, RestoredSettings, 'optional'],
   ['warnings', 13, 'text', 'list'],
   ['ticket', 14, 'text', 'optional'],
+  ['written_keys', 15, 'uint64', 'one'],
+  ['deleted_keys', 16, 'uint64', 'one'],
+  ['needed_bytes', 17, 'uint64', 'one'],
 ]);
 const BackupHealth = message('BackupHealth', [
   ['state', 1, 'text', 'one'],
@@ -1431,6 +1435,8 @@ const Backups = message('Backups', [
   ['health', 9, BackupHealth, 'optional'],
   ['verifying_all', 10, 'bool', 'one'],
   ['restorable', 11, RestorableTimes, 'optional'],
+  ['restore_preview', 12, RestoreState, 'optional'],
+  ['unfinished_restores', 13, 'text', 'list'],
 ]);
 const BackupListRequest = message('BackupListRequest', [
   ['restore_ticket', 1, 'text', 'one'],
@@ -1464,6 +1470,12 @@ const RestoreRequest = message('RestoreRequest', [
 ]);
 const RestoreResponse = message('RestoreResponse', [
   ['restore', 1, RestoreState, 'optional'],
+]);
+const RestoreCancelRequest = message('RestoreCancelRequest', [
+  ['accept', 1, 'bool', 'one'],
+]);
+const RestoreCancelResponse = message('RestoreCancelResponse', [
+  ['backups', 1, Backups, 'optional'],
 ]);
 const EncryptedBytes = message('EncryptedBytes', [
   ['master_key', 1, 'text', 'one'],
@@ -2435,7 +2447,8 @@ export const operations = {
     reply: BackupVerifyAllResponse,
   } as Operation<messages.BackupVerifyAllRequest, messages.BackupVerifyAllResponse>,
   /**
-   * Restores all keys, or some, to an earlier state. The restore point is the latest archived state, a time, a
+   * Restores all keys, or some, to an earlier state. Only keys that differ are changed.
+   * The restore point is the latest archived state, a time, a
    * revision, or a backup. The restore runs in the background, and the list of backups shows its progress. If the call
    * fails with CONDITION_FAILED or INVALID_ARGUMENT, nothing was changed.
    */
@@ -2446,6 +2459,25 @@ export const operations = {
     request: RestoreRequest,
     reply: RestoreResponse,
   } as Operation<messages.RestoreRequest, messages.RestoreResponse>,
+  /**
+   * Counts what a restore would write and delete, and changes nothing. It is refused whenever that restore would be. The
+   * dry run continues in the background, and the list of backups has its progress and result in `restore_preview`.
+   */
+  RestorePreview: {
+    name: 'RestorePreview',
+    path: '/kvstore.v1.KVStore/RestorePreview',
+    routes: [{"method":"POST","path":"/api/v1/admin/restore/preview","body":"*","answer":"restore"}],
+    request: RestoreRequest,
+    reply: RestoreResponse,
+  } as Operation<messages.RestoreRequest, messages.RestoreResponse>,
+  /** Stops the running restore. Each key keeps its old or its restored value, and the same restore can finish it later. */
+  RestoreCancel: {
+    name: 'RestoreCancel',
+    path: '/kvstore.v1.KVStore/RestoreCancel',
+    routes: [{"method":"POST","path":"/api/v1/admin/restore/cancel","body":"*","answer":"backups"}],
+    request: RestoreCancelRequest,
+    reply: RestoreCancelResponse,
+  } as Operation<messages.RestoreCancelRequest, messages.RestoreCancelResponse>,
   /** Shows the caller's identity, and what its roles allow. */
   WhoAmI: {
     name: 'WhoAmI',

@@ -393,7 +393,7 @@ export function needsOfEncryption(request: EncryptionRequest): readonly Need[] {
 export function needsOfBackups(request: BackupRequest): readonly Need[] {
   const isRead = request.kind === 'list' || request.kind === 'restore-state';
   const backupNeed: Need = { service: 'backup', verb: isRead ? 'read' : 'write' };
-  if (request.kind !== 'restore') return [backupNeed];
+  if (request.kind !== 'restore' && request.kind !== 'restore-preview') return [backupNeed];
   // The backup service writes under its own identity, so this is the only check of these keys.
   const { namespace, prefix = '' } = request;
   return [backupNeed, keyNeed('write', namespace, keysWithPrefix(Buffer.from(prefix)))];

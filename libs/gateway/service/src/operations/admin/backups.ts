@@ -12,7 +12,7 @@ import {
   type RestoreRange,
 } from '@kvstore/contract';
 import type { Handlers, OperationContext } from '../operation.ts';
-import { backupIdOf, restore, restoreDocument } from './restore.ts';
+import { backupIdOf, failureIn, restore, restoreDocument, restorePreview } from './restore.ts';
 
 async function callBackupService(
   request: BackupRequest,
@@ -20,6 +20,8 @@ async function callBackupService(
 ): Promise<{ readonly backups: Draft<Backups> } | Failure> {
   const report = await client.admin.backups(request, timeoutMs);
   if (isFailure(report)) return report;
+  const refusal = request.kind === 'restore-cancel' ? failureIn(report) : undefined;
+  if (refusal !== undefined) return refusal;
   const lastRestore = report.restore && (await restoreAccess.withLockoutWarning(report.restore));
   return { backups: documentOf({ ...report, restore: lastRestore }) };
 }
@@ -37,6 +39,9 @@ export const backupHandlers = {
     callBackupService({ kind: 'verify', id: backupIdOf(id, 'id') }, context),
   BackupVerifyAll: (_request, context) => callBackupService({ kind: 'verify-all' }, context),
   Restore: restore,
+  RestorePreview: restorePreview,
+  RestoreCancel: ({ accept }, context) =>
+    callBackupService({ kind: 'restore-cancel', accepts: accept }, context),
 } satisfies Partial<Handlers>;
 
 function documentOf(report: BackupReport): Draft<Backups> {
@@ -61,12 +66,15 @@ function documentOf(report: BackupReport): Draft<Backups> {
       verified_at: verifiedAt === undefined ? undefined : Date.parse(verifiedAt),
       verified_files_only: more.isVerifiedByFiles === true,
       damaged: more.isDamaged === true,
+      half_restored: more.isHalfRestored === true,
     })),
     running: running && { job: running.job, since: Date.parse(running.since) },
     next_at: nextAt === undefined ? undefined : Date.parse(nextAt),
     archive_lag_ms: archiveLagMs === undefined ? undefined : Math.round(archiveLagMs),
     trouble,
     restore: lastRestore && restoreDocument(lastRestore),
+    restore_preview: report.preview && restoreDocument(report.preview),
+    unfinished_restores: report.unfinishedRestores ?? [],
     copy: copy && {
       target: copy.target,
       lag_ms: Math.round(copy.lagMs),

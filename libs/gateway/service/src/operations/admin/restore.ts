@@ -1,10 +1,12 @@
-/** `Restore`: validates the request, and asks the backup service to start the restore. */
+/** `Restore` and `RestorePreview`: validate the request, and ask the backup service to start the job. */
 import type { Draft, RequestOf, RestoreState as RestoreMessage } from '@kvstore/api';
 import {
   BACKUP_ID,
+  type BackupReport,
   type BackupTrouble,
   type ErrorCode,
   type Failure,
+  failure,
   isFailure,
   type RestoreRequest,
   type RestoreState,
@@ -13,7 +15,7 @@ import { newTicket } from '../../access/restore/restore-ticket.ts';
 import { ANONYMOUS } from '../../auth/authenticator.ts';
 import { checkKey, DEFAULT_NAMESPACE } from '../../kv/kv-input.ts';
 import { bytesOf, checkedCount, validatedNamespace, refuseField } from '../fields.ts';
-import type { Handler } from '../operation.ts';
+import type { Handler, OperationContext } from '../operation.ts';
 import { timeOf } from '../time-field.ts';
 
 /** Longer than any id or name of a cluster. */
@@ -24,13 +26,7 @@ export const restore: Handler<'Restore'> = async (request, context) => {
   // A restore may bring back users, and so lock out an anonymous caller. That caller therefore gets
   // a ticket: a secret with which it can follow the restore without credentials.
   const { ticket, hash } = principal === ANONYMOUS.principal ? newTicket() : {};
-  const restoreRequest = {
-    ...requestOf(request),
-    // Whether this gateway requires credentials even if the store has no users.
-    isProtected: restoreAccess.isProtected,
-    hasOpenAccess: restoreAccess.hasOpenAccess,
-    ticketHash: hash,
-  };
+  const restoreRequest = { ...requestOf(request, context), ticketHash: hash };
   const report = await client.admin.backups(restoreRequest, timeoutMs);
   if (isFailure(report)) return report;
   if (report.refused !== undefined) return refusalOf(report.refused);
@@ -41,7 +37,25 @@ export const restore: Handler<'Restore'> = async (request, context) => {
   return { restore: state && { ...restoreDocument(state), ticket: acceptedTicket } };
 };
 
-function requestOf(request: RequestOf<'Restore'>): RestoreRequest {
+export const restorePreview: Handler<'RestorePreview'> = async (request, context) => {
+  const previewRequest = { ...requestOf(request, context), kind: 'restore-preview' } as const;
+  const report = await context.client.admin.backups(previewRequest, context.timeoutMs);
+  if (isFailure(report)) return report;
+  return failureIn(report) ?? { restore: report.preview && restoreDocument(report.preview) };
+};
+
+/** For a dry run or a cancellation, which a backup service of 0.6.0 answers without doing anything. */
+export function failureIn({ refused, unfinishedRestores }: BackupReport): Failure | undefined {
+  if (refused !== undefined) return refusalOf(refused);
+  if (unfinishedRestores !== undefined) return undefined;
+  const detail = 'Nothing was changed: the backup service is older than 0.7.0. Finish the upgrade.';
+  return { ...failure('UNAVAILABLE', detail), retryable: false };
+}
+
+function requestOf(
+  request: RequestOf<'Restore'>,
+  { restoreAccess }: OperationContext,
+): RestoreRequest {
   const { time, revision, backup, only_namespace: namespace, prefix, from, replace } = request;
   // There are three ways to choose the point to restore to, and a request may use at most one.
   const points = { time: time !== '', revision: revision !== 0, backup: backup !== '' };
@@ -60,7 +74,7 @@ function requestOf(request: RequestOf<'Restore'>): RestoreRequest {
   // An empty field equals an absent one, so an unset variable must not widen the range to everything.
   if (replace && isWholeStore && !request.all) {
     refuseField(
-      'replace without a namespace or a prefix would remove the keys of every namespace: name one, or choose "replace the whole store" in the console, `--all` on the command line, or `all` in a request',
+      'replace without a namespace or a prefix would replace the keys of every namespace: name one, or give `--all` on the command line, or `all` in a request',
     );
   }
   return {
@@ -74,6 +88,9 @@ function requestOf(request: RequestOf<'Restore'>): RestoreRequest {
     prefix: prefix || undefined,
     from: from || undefined,
     replace,
+    // Whether this gateway requires credentials even if the store has no users.
+    isProtected: restoreAccess.isProtected,
+    hasOpenAccess: restoreAccess.hasOpenAccess,
   };
 }
 
@@ -98,7 +115,7 @@ const CONFLICT = 409;
 
 function refusalOf({ code: reason, message, remedy }: BackupTrouble): Failure {
   const code = CODES[reason] ?? 'CONDITION_FAILED';
-  const detail = `Nothing was changed: ${message}. ${remedy}`;
+  const detail = `Nothing was changed: ${message}. ${remedy}`.trim();
   // The reason is the code of the backup service, and not one of `CONDITION_REASONS`.
   const refusal: Failure = { kind: 'failure', code, detail, extra: { reason } };
   return code === 'CONDITION_FAILED' ? { ...refusal, http: CONFLICT } : refusal;
@@ -127,6 +144,9 @@ export function restoreDocument(state: RestoreState): Draft<RestoreMessage> {
     },
     expired_keys: expiredKeys,
     leased_keys: leasedKeys,
+    written_keys: state.writtenKeys ?? 0,
+    deleted_keys: state.deletedKeys ?? 0,
+    needed_bytes: state.neededBytes ?? 0,
     kept_keys: state.keptKeys ?? 0,
     new_revision: newRevision,
     settings: state.settings,
