@@ -523,12 +523,10 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.open(other, '#backups');
     await page.choose('Restore to', id);
     await page.fill('Prefix', 'app/');
+    await holds(`document.querySelector('[name=namespace]').placeholder === 'default'`);
     await page.click('Restore');
-    await page.click('Yes, restore');
-    await page.shows(/1 key that begins with .* choose "replace them" .* CONDITION_FAILED/);
-    await page.choose('If keys exist', 'replace');
-    await page.click('Restore');
-    await page.shows('The existing keys will be deleted.');
+    await page.shows('This writes 1 key and deletes 0 keys.');
+    expect(await client.get('app/a')).toBe('new');
     await page.click('Yes, restore');
     await page.shows('done. Restored 1 key as of');
     await page.look('restore');

@@ -1,11 +1,11 @@
 /** Lists the backups, and shows the state of the backup service. */
 import { KvError, type ReplyOf } from '@kvstore/client';
-import { ActionOutcome, ErrorNotice, Table } from '../parts/controls.tsx';
+import { ActionOutcome, ConfirmButton, ErrorNotice, Message, Table } from '../parts/controls.tsx';
 import { formatBytes, formatCount, formatRounded, formatTime } from '../parts/format.ts';
 import { useAction, useLoaded } from '../parts/hooks.ts';
 import { hasPermission } from '../permissions.ts';
 import type { Session } from '../session.ts';
-import { RestoreForm, RestoreProgress } from './restore.tsx';
+import { isRunning, RestoreForm, RestoreProgress } from './restore.tsx';
 
 type Backups = NonNullable<ReplyOf<'BackupList'>['backups']>;
 type Health = NonNullable<Backups['health']>;
@@ -41,10 +41,15 @@ export function BackupsView({ session }: { session: Session }) {
     copy,
     health,
     restorable,
+    restore_preview: preview,
+    unfinished_restores: unfinished = [],
   } = list.value.backups;
   const mayChange = hasPermission(access, 'backup:write');
   const startJob = (call: () => Promise<unknown>, notice: string): void =>
     action.run(() => call().then(() => notice));
+  const cancel = mayChange
+    ? () => action.run(async () => void (await kv.call('RestoreCancel', {})))
+    : undefined;
   return (
     <>
       <ErrorNotice of={list.error} />
@@ -55,6 +60,20 @@ export function BackupsView({ session }: { session: Session }) {
               {each.message} {each.remedy} <code>{each.code}</code>
             </p>
           ),
+      )}
+      {unfinished.map((text) => (
+        <p class="notice warning">
+          <Message text={text} />
+        </p>
+      ))}
+      {mayChange && unfinished.length > 0 && (
+        <ConfirmButton
+          label="Accept"
+          question="Keep the half-restored keys as they are?"
+          onConfirm={() =>
+            startJob(() => kv.call('RestoreCancel', { accept: true }), 'The keys stay as they are.')
+          }
+        />
       )}
       <p>
         Backups are stored in <code>{target}</code>.{' '}
@@ -96,7 +115,11 @@ export function BackupsView({ session }: { session: Session }) {
         empty="None yet."
         columns={[
           ['Backup', ({ id }) => <code>{id}</code>],
-          ['Made', (backup) => formatTime(backup.time)],
+          [
+            'Made',
+            (backup) =>
+              `${formatTime(backup.time)}${backup.half_restored ? ' (half restored)' : ''}`,
+          ],
           // A leading `#` marks a column of numbers, and is not shown.
           ['#Revision', ({ revision }) => formatCount(revision)],
           ['#Size', (backup) => formatBytes(backup.bytes)],
@@ -118,7 +141,10 @@ export function BackupsView({ session }: { session: Session }) {
         ]}
       />
       {mayChange && <RestoreForm session={session} backups={backups} onStarted={list.reload} />}
-      {restore && <RestoreProgress of={restore} />}
+      {preview && isRunning(preview) && (
+        <RestoreProgress title="Comparison" of={preview} onCancel={cancel} />
+      )}
+      {restore && <RestoreProgress title="Restore" of={restore} onCancel={cancel} />}
     </>
   );
 }

@@ -2,11 +2,12 @@
 import type { ReplyOf, RequestOf } from '@kvstore/client';
 import { useState } from 'preact/hooks';
 import { ActionOutcome, ConfirmDialog, Field, Form, Message, Select } from '../parts/controls.tsx';
-import { plural, formatTime } from '../parts/format.ts';
+import { formatCount, formatTime, plural } from '../parts/format.ts';
 import { useAction } from '../parts/hooks.ts';
 import type { Session } from '../session.ts';
 
 type Backups = NonNullable<ReplyOf<'BackupList'>['backups']>;
+type State = NonNullable<Backups['restore']>;
 type Request = RequestOf<'Restore'>;
 
 interface RestoreProps {
@@ -15,74 +16,79 @@ interface RestoreProps {
   readonly onStarted: () => void;
 }
 
+interface Question {
+  readonly request: Request;
+  /** The result of the request's dry run. */
+  readonly preview: State;
+}
+
+const POLL_MS = 300;
+
+/** Makes a dry run first, so that the question can say what will change. */
 export function RestoreForm({ session: { kv }, backups = [], onStarted }: RestoreProps) {
-  // The restore point: '' for the latest state, 'time' for an entered time, or a backup id.
-  const [point, setPoint] = useState('');
-  // The request that is waiting for the user's confirmation, if any.
-  const [request, setRequest] = useState<Request>();
+  // The restore point: 'time' for an entered time, 'latest', or a backup id.
+  const [point, setPoint] = useState('time');
+  const [hasPrefix, setHasPrefix] = useState(false);
+  const [question, setQuestion] = useState<Question>();
   // Counts the restores that were started. Each gives a new, empty form.
   const [started, setStarted] = useState(0);
   const clear = (): void => {
-    setPoint('');
+    setPoint('time');
+    setHasPrefix(false);
     setStarted(started + 1);
   };
   const action = useAction(onStarted);
-  const askToConfirm = ({
-    at,
-    namespace,
-    prefix,
-    from,
-    existing,
-  }: Readonly<Record<string, string>>) =>
-    setRequest({
-      // The field `at` exists only if `point` is 'time'. Otherwise a non-empty `point` is a backup
-      // id.
-      ...(at ? { time: new Date(at).toISOString() } : point && { backup: point }),
-      ...(namespace && { only_namespace: namespace }),
-      ...(prefix && { prefix }),
-      ...(from && { from }),
-      replace: existing !== 'refuse',
-      ...(existing === 'all' && { all: true }),
+  const ask = ({ at, namespace, prefix, from }: Readonly<Record<string, string>>): void =>
+    action.run(async () => {
+      const request = {
+        ...(at ? { time: new Date(at).toISOString() } : point !== 'latest' && { backup: point }),
+        ...(namespace && { only_namespace: namespace }),
+        ...(prefix && { prefix }),
+        ...(from && { from }),
+        replace: true,
+        ...(!namespace && !prefix && { all: true }),
+      };
+      const preview = await dryRun(kv, request);
+      // A restore of everything also brings back settings.
+      if (request.all || preview.written_keys || preview.deleted_keys)
+        return setQuestion({ request, preview });
+      return `Nothing to restore: ${describeKeys(request)} are as they were at ${formatTime(preview.source?.time)}.`;
     });
   const start = async (confirmed: Request): Promise<void> =>
     void (await kv.call('Restore', confirmed, { timeout: '60s' }));
   return (
     <section aria-label="Restore">
       <h2>Restore</h2>
-      <Form key={started} onSubmit={askToConfirm}>
+      <Form key={started} onSubmit={ask}>
         <Select
           label="Restore to"
           name="point"
           onChoice={setPoint}
           choices={[
-            ['', 'the latest state'],
             ['time', 'a time'],
+            ['latest', 'the latest archived state'],
             ...backups.map(({ id = '' }) => [id, id] as const),
           ]}
         />
         {point === 'time' && (
           <Field label="Local time" name="at" type="datetime-local" step={1} required />
         )}
-        <Field label="Namespace" name="namespace" placeholder="all" />
-        <Field label="Prefix" name="prefix" placeholder="all keys" />
-        <Field label="From cluster" name="from" placeholder="if there are several" />
-        <Select
-          label="If keys exist"
-          name="existing"
-          choices={[
-            ['refuse', 'do not restore'],
-            ['replace', 'replace them'],
-            ['all', 'replace the whole store'],
-          ]}
+        <Field label="Namespace" name="namespace" placeholder={hasPrefix ? 'default' : 'all'} />
+        <Field
+          label="Prefix"
+          name="prefix"
+          placeholder="all keys"
+          onText={(text) => setHasPrefix(text !== '')}
         />
+        <Field label="From cluster" name="from" placeholder="if there are several" />
         <button class="destructive">Restore</button>
       </Form>
-      {request && (
+      {question && (
         <ConfirmDialog
-          text={questionOf(request)}
+          text={textOf(question)}
           answer="restore"
-          onConfirm={() => action.run(() => start(request), clear)}
-          onClose={() => setRequest(undefined)}
+          onConfirm={() => action.run(() => start(question.request), clear)}
+          onClose={() => setQuestion(undefined)}
         />
       )}
       <ActionOutcome of={action} />
@@ -90,30 +96,55 @@ export function RestoreForm({ session: { kv }, backups = [], onStarted }: Restor
   );
 }
 
+/** Rejects if the restore would be refused. */
+async function dryRun(kv: Session['kv'], request: Request): Promise<State> {
+  let { restore: state = {} } = await kv.call('RestorePreview', request, { timeout: '60s' });
+  const { since } = state;
+  while (isRunning(state)) {
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    state = (await kv.call('BackupList', {})).backups?.restore_preview ?? {};
+    if (state.since !== since) throw new Error('The comparison was interrupted. Try again.');
+  }
+  if (state.trouble) throw new Error(`${state.trouble.message}. ${state.trouble.remedy ?? ''}`);
+  return state;
+}
+
+export function isRunning({ phase }: State): boolean {
+  return phase !== 'done' && phase !== 'failed';
+}
+
 function describeKeys({ only_namespace: namespace, prefix }: Request): string {
   if (prefix) return `the keys of ${namespace ?? 'default'} that begin with ${prefix}`;
   return namespace ? `all keys of ${namespace}` : 'the whole store';
 }
 
-function questionOf(request: Request): string {
-  const { backup, replace } = request;
-  const keys = describeKeys(request);
-  const point =
-    formatTime(request.time) ?? (backup ? `backup ${backup}` : 'the latest archived state');
-  return `Restore ${keys} to ${point}?${replace ? ' The existing keys will be deleted.' : ''}`;
+function textOf({ request, preview }: Question): string {
+  const { source, written_keys: written = 0, deleted_keys: deleted = 0 } = preview;
+  const point = request.backup ? `backup ${request.backup}` : formatTime(source?.time);
+  return `Restore ${describeKeys(request)} to ${point}? This writes ${plural(written, 'key')} and deletes ${plural(deleted, 'key')}.`;
 }
 
-export function RestoreProgress({ of }: { of: NonNullable<Backups['restore']> }) {
+interface ProgressProps {
+  readonly title: 'Restore' | 'Comparison';
+  readonly of: State;
+  /** Undefined if the user may not cancel. */
+  readonly onCancel: (() => void) | undefined;
+}
+
+export function RestoreProgress({ title, of, onCancel }: ProgressProps) {
   // The current phase has completed `done` out of `total` units: bytes, log entries or keys.
   const { since, phase, done, of: total, keys = 0, source, warnings = [] } = of;
+  const { written_keys: written = 0, deleted_keys: deleted = 0 } = of;
   return (
     <div role="status">
       <p>
-        Restore started at {formatTime(since)}: {phase}.{' '}
-        {phase === 'done' && `Restored ${plural(keys, 'key')} as of ${formatTime(source?.time)}.`}
-        {phase !== 'done' && phase !== 'failed' && (
-          <progress aria-label="Restore" {...(total && { max: total, value: done })} />
-        )}
+        {title} started at {formatTime(since)}: {phase}.{' '}
+        {phase === 'done' &&
+          `Restored ${plural(keys, 'key')} as of ${formatTime(source?.time)}: wrote ${formatCount(written)}, and deleted ${formatCount(deleted)}.`}
+        {isRunning(of) && (
+          <progress aria-label={title} {...(total && { max: total, value: done })} />
+        )}{' '}
+        {isRunning(of) && onCancel && <button onClick={onCancel}>Stop</button>}
       </p>
       {warnings.map((warning) => (
         <p class="notice warning">
