@@ -14,6 +14,7 @@ import { castOf } from './callers/cast.ts';
 import { workDensely } from './callers/dense-phase.ts';
 import { GuestPhase } from './callers/guest-phase.ts';
 import { restoreRunningJobs } from './callers/restored-jobs.ts';
+import { restoreBesideCallers } from './callers/restored-range.ts';
 import { Workload } from './callers/workload.ts';
 import { type Circumstances, circumstancesOf } from './circumstances.ts';
 import { History } from './history.ts';
@@ -129,8 +130,10 @@ class SeedRun {
       await this.#admin.removeLimits(this.#circumstances);
       await workload.untilWatchesAreCurrent();
       await workload.jobWorkers.checkEffects();
-      if (this.#circumstances.age === 'restored')
+      if (this.#circumstances.age === 'restored') {
         await restoreRunningJobs(workload.jobWorkers.callers, this.#admin);
+        await restoreBesideCallers(workload.jobWorkers.callers, this.#admin, this.#ownDice());
+      }
     } finally {
       await workload.stop();
       for (const proxy of proxies) proxy.stop();

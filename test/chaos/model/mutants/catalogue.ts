@@ -1,14 +1,18 @@
 /** Seeded bugs above the cluster client, which the simulator does not run. The model must catch each of them. */
 import type { Mutant } from '../../../sim/mutants/mutant.ts';
+import type { Circumstances } from '../circumstances.ts';
 import type { Violation } from '../history.ts';
 
 export interface ProductMutant extends Omit<Mutant, 'options'> {
   /** Any of these rules may catch it. A run that only gets stuck has not. */
   readonly breaks: readonly Violation['rule'][];
+  /** Set if only seeds with a store of this age run its code. */
+  readonly age?: Circumstances['age'];
 }
 
 const CLIENT = 'clients/typescript/src';
 const SERVICE = 'libs/gateway/service/src';
+const RESTORE = 'libs/backup/src/restore';
 const MACHINE = 'libs/model/state-machine/src';
 
 export const MUTANTS: readonly ProductMutant[] = [
@@ -192,6 +196,33 @@ export const MUTANTS: readonly ProductMutant[] = [
         file: `${SERVICE}/access/history/guarded-history.ts`,
         find: 'kept.entry.modRevision <= atRevision ? kept : refusal',
         replace: 'kept.entry.modRevision > 0 ? result : refusal',
+      },
+    ],
+  },
+  {
+    id: 'restore-splits-jobs',
+    title: 'a restore changes the keys of a job one by one',
+    breaks: ['once'],
+    age: 'restored',
+    edits: [
+      {
+        file: `${RESTORE}/changes/queues.ts`,
+        find: 'if (this.folders.size === 0) return undefined;',
+        replace: 'if (this.folders.size >= 0) return undefined;',
+      },
+    ],
+  },
+  {
+    id: 'restore-deletes-first',
+    title: 'a restore deletes a key before it writes the old value',
+    breaks: ['once', 'watch'],
+    age: 'restored',
+    edits: [
+      {
+        file: `${RESTORE}/cluster-commits.ts`,
+        find: 'if (restored === undefined)\n    return (await',
+        replace:
+          "if (restored && expected > 0) return (await writeIf(client, { kind: 'delete', ...target }, 'deleted'), false);\n  if (restored === undefined)\n    return (await",
       },
     ],
   },

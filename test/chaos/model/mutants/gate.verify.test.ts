@@ -2,15 +2,21 @@
 import { join } from 'node:path';
 import { runSeed } from '@kvstore/testing';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
+import { circumstancesOf } from '../circumstances.ts';
 import { describeSeed } from '../report.ts';
 import { runModel } from '../seed-run.ts';
-import { MUTANTS } from './catalogue.ts';
+import { MUTANTS, type ProductMutant } from './catalogue.ts';
 import { mutatedProduct } from './mutated-product.ts';
 
 const SEEDS_MAX = 5;
 const BUG_MS_MAX = 1_800_000;
 
-const seeds = Array.from({ length: SEEDS_MAX }, (_, i) => SEEDS_MAX * (runSeed() - 1) + i + 1);
+function seedsFor({ age }: ProductMutant): readonly number[] {
+  const seeds: number[] = [];
+  for (let seed = SEEDS_MAX * (runSeed() - 1) + 1; seeds.length < SEEDS_MAX; seed++)
+    if (age === undefined || circumstancesOf(seed).age === age) seeds.push(seed);
+  return seeds;
+}
 
 test.each(MUTANTS)(
   '$id: the model notices that $title',
@@ -20,7 +26,7 @@ test.each(MUTANTS)(
     cleanup.defer(folder.remove);
     const product = await mutatedProduct(mutant, folder.path);
     const survived: string[] = [];
-    for (const seed of seeds) {
+    for (const seed of seedsFor(mutant)) {
       const report = await runModel(seed, product, join(folder.path, 'evidence'));
       const caught = report.violations.filter(({ rule }) => mutant.breaks.includes(rule));
       if (caught.length > 0) {
