@@ -17,6 +17,7 @@ import { UsageError } from './options.ts';
 import { benchPeers } from './peers.ts';
 import { benchPrograms } from './programs.ts';
 import { benchPublished } from './published.ts';
+import { benchRestore } from './restore.ts';
 import { benchSeries } from './series.ts';
 import { benchSinks } from './sinks.ts';
 import { benchSoak } from './soak.ts';
@@ -52,6 +53,7 @@ const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<u
   soak: benchSoak,
   uploads: benchUploads,
   backup: benchBackup,
+  restore: benchRestore,
   traces: benchTraces,
   tuning: benchTuning,
 };
