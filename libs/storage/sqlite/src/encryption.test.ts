@@ -77,6 +77,23 @@ test('an existing store writes nothing encrypted below the feature level of encr
   await store.close();
 });
 
+test('a reseal rewrites nothing while space is short, and can be cancelled and repeated', async () => {
+  const keyring = new MemoryKeyring('a');
+  const store = await open(copyOf(plain), keyring);
+  await writeAndSettle(store, ENCRYPTED_AT);
+  const encryption = encryptionOf(store, keyring);
+  store.setShortOfSpace(true);
+  const resealing = encryption.reseal();
+  await store.flush();
+  store.cancelReseal();
+  await expect(resealing).rejects.toThrow('cancelled');
+  expect(store.resealBytes).toBeGreaterThan(0);
+  store.setShortOfSpace(false);
+  await encryption.reseal();
+  expect(store.resealBytes).toBe(0);
+  await store.close();
+});
+
 describe('a key that is not available', () => {
   const keyring = new MemoryKeyring('a');
   const opening = (opened: Keyring['open']): Keyring =>
