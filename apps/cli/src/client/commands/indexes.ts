@@ -181,10 +181,10 @@ async function addAndAwaitBuild(
 ): Promise<ReplyOf<'IndexGet'>> {
   // With `false`, the progress is shown only on a terminal.
   const progress = new Progress('keys indexed', /* isRequested */ false);
-  const polls = setInterval(() => void noticePause(), PAUSE_POLL_MS);
+  // A caller who may not read the status just waits.
+  const polls = setInterval(() => void noticePause().catch(() => undefined), PAUSE_POLL_MS);
   const noticePause = async (): Promise<void> => {
-    // A caller who may not read the status just waits.
-    const { warnings = [] } = await kv.call('Status', {}).catch(() => ({ warnings: [] }));
+    const { warnings = [] } = await kv.call('Status', {});
     const pause = warnings.find((text) => text.includes(`the build of the index ${name} `));
     if (pause === undefined) return;
     clearInterval(polls);
