@@ -29,8 +29,13 @@ export interface ArchiveOptions {
   readonly shutdown: Shutdown;
 }
 
-/** Returns a function that gives the archive's warnings for the status. */
-export function startArchiver(options: ArchiveOptions): () => readonly ProcessWarning[] {
+/** What the status says about the archive. */
+export interface ArchiveReport {
+  warnings(): readonly ProcessWarning[];
+  storedBytes(): number;
+}
+
+export function startArchiver(options: ArchiveOptions): ArchiveReport {
   const { sequencer, context, frames, lanes, eventLogSize, metrics, log, shutdown } = options;
   const { cluster, group, keyring, clock, timers, random, onFatal } = context;
   const { encryption } = options;
@@ -76,13 +81,14 @@ export function startArchiver(options: ArchiveOptions): () => readonly ProcessWa
     const isLasting = clock.monotonicMs() - outage.sinceMs >= OUTAGE_WARNING_MS;
     return isLasting ? [{ topic: 'nats-servers', text: outage.text }] : [];
   };
-  if (keys === undefined) return warnings;
+  const report = { warnings, storedBytes: () => archiver.storedBytes };
+  if (keys === undefined) return report;
   // Let `encryption` include the archive when it reports the keys in use, and when it re-encrypts
   // the data.
   encryption.archive = { keys, wake: () => archiver.wake() };
   const refreshing = timers.every(KEYS_REFRESH_MS, refreshKeys);
   shutdown.add('archive keys', async () => refreshing.cancel());
-  return warnings;
+  return report;
 }
 
 function observeArchiver(metrics: MetricRegistry, archiver: Archiver, group: string): void {

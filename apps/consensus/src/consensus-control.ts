@@ -107,6 +107,7 @@ export class ConsensusControl {
       usage: usage?.(),
       plainTraffic: plainTraffic?.(),
       warnings: this.consensus.warnings(),
+      archiveBytes: this.consensus.archive?.storedBytes(),
     };
   }
 

@@ -16,7 +16,6 @@ import type {
   ConsensusUsage,
   DiskStart,
   FoundingStatus,
-  ProcessWarning,
   StartRecord,
 } from '@kvstore/contract';
 import {
@@ -50,6 +49,7 @@ import {
 } from '@kvstore/sequencer';
 import { assert, crash, type NodeId } from '@kvstore/std';
 import { observeConsensus } from './consensus-metrics.ts';
+import type { ArchiveReport } from './archive.ts';
 import { LogEncryption } from './log-encryption.ts';
 import { logSequencerNotice } from './logging/sequencer-logging.ts';
 
@@ -90,10 +90,10 @@ export class Consensus {
   readonly space: SpaceGauge;
   readonly warnings = () => [
     ...processWarnings(this.#logger, this.#context.keyring),
-    ...(this.archiveWarnings?.() ?? []),
+    ...(this.archive?.warnings() ?? []),
   ];
   /** Set once the archiver runs, which needs nats-servers. */
-  archiveWarnings: (() => readonly ProcessWarning[]) | undefined;
+  archive: ArchiveReport | undefined;
   /**
    * Called with the cluster's feature level. This callback and `plainTraffic` are set only if the
    * process has connections to other processes.

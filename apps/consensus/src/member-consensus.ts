@@ -179,7 +179,7 @@ export class MemberConsensus {
       shutdown,
     });
     if (nats !== undefined) {
-      consensus.archiveWarnings = archiveModule?.startArchiver({
+      consensus.archive = archiveModule?.startArchiver({
         sequencer,
         context,
         frames,

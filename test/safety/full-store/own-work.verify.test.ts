@@ -151,7 +151,9 @@ test(
       async () => (await writer.fill(largeValues)) === 'full' && writer.bytes > 120 * MB,
       CASE_MS_MAX / 3,
     );
-    expect(await store.untilWarning(/the disk is full/)).not.toMatch(/other files/i);
+    expect(
+      await store.untilWarning(/the disk is full.*The archived log in NATS takes/),
+    ).not.toMatch(/other files/i);
     const { bavail, bsize } = statfsSync(store.dataDir);
     expect(bavail * bsize).toBeGreaterThan(100 * MB);
     await store.succeed('del', '--prefix', FILLED_PREFIX);

@@ -196,6 +196,11 @@ export class Archiver {
     return { phase, epoch, archivedIndex, lagEntries, streamBytes };
   }
 
+  /** The size of both streams. Only the leader knows it. */
+  get storedBytes(): number {
+    return this.status().streamBytes + this.#formerStreams.keptBytes;
+  }
+
   async #run(): Promise<void> {
     while (!this.#stopped) {
       const seenCommitIndex = this.#options.source.state?.commitIndex;

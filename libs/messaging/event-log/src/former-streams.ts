@@ -22,6 +22,8 @@ export interface FormerStreamsOptions {
 }
 
 export class FormerStreams {
+  /** The size of the previous epoch's stream, if the last clean-up has kept it. */
+  keptBytes = 0;
   readonly #options: FormerStreamsOptions;
   #isDenialReported = false;
 
@@ -53,6 +55,7 @@ export class FormerStreams {
     const { streams, counters, emit } = this.#options;
     const found = await streams.listEpochs();
     if (found.kind === 'unavailable') return found;
+    this.keptBytes = 0;
     for (const former of found.epochs) {
       if (former >= epoch) continue;
       const isPreviousEpoch = former === epoch - 1;
@@ -69,6 +72,9 @@ export class FormerStreams {
   /** Also returns true if the size cannot be read, so that the stream is kept in case of doubt. */
   async #isWithinSizeLimit(epoch: number): Promise<boolean> {
     const metadata = await this.#options.streams.readMetadata(epoch);
-    return metadata.kind !== 'stream' || metadata.bytes <= this.#options.streamBytesMax();
+    if (metadata.kind !== 'stream') return true;
+    if (metadata.bytes > this.#options.streamBytesMax()) return false;
+    this.keptBytes = metadata.bytes;
+    return true;
   }
 }

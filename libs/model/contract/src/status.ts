@@ -156,6 +156,8 @@ export interface ConsensusStatus {
   /** Set while the log cannot be extended because the disk is full. */
   readonly spaceError: string | undefined;
   readonly space?: ConsensusSpace;
+  /** What the archived log takes on the nats-servers. Only the leader's value counts. */
+  readonly archiveBytes?: number | undefined;
   /** The replication state of each member. Filled in only by the leader. */
   readonly progress: readonly {
     readonly node: string;

@@ -43,6 +43,7 @@ function refusedAt(admission: SpaceLevel, nodes: readonly NodeStatus[]): string 
 /** Says what takes the space, and lists only the steps that can free enough of it. */
 export function wayOut(nodes: readonly NodeStatus[]): string {
   const { bytes = 0, historyBytes } = newestStorageOf(nodes) ?? {};
+  const { archiveBytes = 0 } = leaderOf(nodes) ?? {};
   const others = nodes.flatMap((node) => otherFilesOf(node, nodes) ?? []);
   const shown = others.toSorted((a, b) => b.bytes - a.bytes)[0];
   const isCrowdedOut = others.length > 0 && others.every(({ leavesRoom }) => !leavesRoom);
@@ -54,6 +55,8 @@ export function wayOut(nodes: readonly NodeStatus[]): string {
   return [
     historyBytes !== undefined &&
       `Keys take ${sizeText(bytes)}, and history about ${sizeText(historyBytes)}.`,
+    archiveBytes > 0 &&
+      `The archived log in NATS takes ${sizeText(archiveBytes)}, and shrinks by itself.`,
     namesOthers &&
       `Other files take about ${sizeText(shown.bytes)} of the ${sizeText(shown.diskBytes)} disk of ${shown.node}.`,
     ...ownWorkOf(nodes).flatMap((work) => (work.shortage ? [] : describeWork(work))),
