@@ -18,17 +18,26 @@ import {
 } from '@kvstore/backup';
 import { type OwnWork, type Shortage, shortageOf } from '@kvstore/contract';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
-import type { ServiceContext } from './open-service.ts';
+import type { Clock, Random, Timers } from '@kvstore/std';
+
+interface TrialContext {
+  readonly client: Parameters<typeof readerAtRevision>[0];
+  readonly dataPath: string;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly random: Random;
+  readonly onFatal: (error: unknown) => void;
+}
 
 const ROOM_POLL_MS = 1_000;
 
 export class TrialRestores {
   /** The running trial, or else the last one if it was left out. */
   work: readonly OwnWork[] = [];
-  readonly #context: ServiceContext;
+  readonly #context: TrialContext;
   readonly #room: WorkRoom;
 
-  constructor(context: ServiceContext, room: WorkRoom) {
+  constructor(context: TrialContext, room: WorkRoom) {
     this.#context = context;
     this.#room = room;
   }

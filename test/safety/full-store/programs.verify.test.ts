@@ -4,9 +4,12 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { sessionStore } from '@kvstore/client/sessions';
 import { eventually } from '@kvstore/testing';
-import type { Request, Response } from 'express';
 import session from 'express-session';
 import { fillUntilRefused, CASE_MS_MAX, SHAPES, SmallStore } from './small-store.ts';
+
+type Middleware = ReturnType<typeof session>;
+type Request = Parameters<Middleware>[0];
+type Response = Parameters<Middleware>[1];
 
 const JOBS = 10_000;
 
