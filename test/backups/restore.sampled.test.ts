@@ -197,10 +197,10 @@ longTest()(
     expect(backup(node, 'now').rows).toMatchObject([{ half_restored: true }]);
     const { cluster_id: id = '' } = await kv.call('Status', {});
     const flags = ['--data-dir', join(directory.path, 'files'), '--backup-folder', folder];
-    const fromFiles = await runCli(['restore', '--from', id, ...flags], {
-      env: { KVSTORE_BACKUP_KEY: KEY },
-    });
-    expect(fromFiles.stderr).toMatch(/half restored.*--from .* --revision 400.*HALF_RESTORED/);
+    const env = { KVSTORE_BACKUP_KEY: KEY };
+    await expect(runCli(['restore', '--from', id, ...flags], { env })).rejects.toThrow(
+      /half restored.*--from .* --revision 400.*HALF_RESTORED/,
+    );
 
     const missing = 400 - (await kv.count('k/'));
     expect(backup(node, 'restore').rows).toMatchObject([{ keys: 400, written_keys: missing }]);

@@ -1,6 +1,6 @@
 /** A restore on a volume that is too small for it: reads go on, a held lock stays held, and writes come back. */
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { killLeftovers } from '../../support/node-process.ts';
@@ -27,13 +27,13 @@ function leaveFree(
     const { bavail, bsize } = statfsSync(join(dataDir, volume));
     const path = join(dataDir, volume, 'other-file');
     const freeBytes = megabytes * MB * (isShared ? nodes : 1);
-    writeFileSync(path, Buffer.alloc(Math.max(0, bavail * bsize - freeBytes)));
+    appendFileSync(path, Buffer.alloc(Math.max(0, bavail * bsize - freeBytes)));
     return path;
   });
   return () => paths.forEach((path) => rmSync(path));
 }
 
-test.each(SHAPES)(
+test.concurrent.each(SHAPES)(
   '$title: it is refused first, or waits and can be cancelled, and finishes when there is room',
   async (shape) => {
     await using store = new SmallStore(shape, VOLUME_MB);
@@ -52,11 +52,16 @@ test.each(SHAPES)(
     const words = ['backup', 'restore', '--backup', id, '--prefix', 'app/', '--replace'];
     const stateOf = async () => (await kv.call('BackupList', {})).backups?.restore;
 
-    let free = leaveFree(store, shape, shape.isShared ? 100 : 150);
+    // The logs give up their reserves when space gets short, so it is taken more than once.
+    const leaveLittle = () => leaveFree(store, shape, shape.isShared ? 80 : 125);
+    let free = leaveLittle();
+    await eventually('the dry run is refused', async () => {
+      leaveLittle();
+      return /NO_SPACE/.test((await store.run(...words, '--dry-run')).output);
+    });
+    leaveLittle();
+    await eventually('writes are admitted', async () => (await store.refusal()) === '');
     const { revision } = await kv.put('probe', 'x');
-    await eventually('the dry run is refused', async () =>
-      /NO_SPACE/.test((await store.run(...words, '--dry-run')).output),
-    );
     expect((await store.run(...words)).output).toMatch(
       /Nothing was changed: .* needs about .*NO_SPACE/,
     );
@@ -74,9 +79,10 @@ test.each(SHAPES)(
     free = leaveFree(store, shape, 40);
     await started;
     const namesRestore = /a restore.*kvstore backup cancel/;
-    await eventually('a refusal names the restore', async () =>
-      namesRestore.test(await store.refusal()),
-    );
+    await eventually('a refusal names the restore', async () => {
+      leaveFree(store, shape, 40);
+      return namesRestore.test(await store.refusal());
+    });
     await store.untilWarning(namesRestore);
     await store.succeed('backup', 'cancel');
     await eventually('it has ended', async () => (await stateOf())?.phase === 'failed');

@@ -77,20 +77,26 @@ export async function halfRestoredWarnings(
   const cause = `a restore of ${describeRange(mark)} had begun at ${mark.since}, and was not finished`;
   if ((request.time ?? request.revision ?? request.backup) !== undefined)
     return [`This state is half restored: ${cause}.`];
+  const before = wasEmpty(mark) ? '' : `, the state before it with \`${optionsOf(mark.undo)}\``;
   throw new BackupError(
     'HALF_RESTORED',
     `the latest state is half restored: ${cause}`,
-    `Choose the state that it was restoring with \`${optionsOf(mark.source)}\`, the state before it with \`${optionsOf(mark.undo)}\`, or the mixed state with \`--revision ${revision}\`.`,
+    `Choose the state that it was restoring with \`${optionsOf(mark.source)}\`${before}, or the mixed state with \`--revision ${revision}\`.`,
   );
 }
 
 /** Says what is left half restored, and the ways out. */
 export function describeUnfinished(mark: UnfinishedRestore): string {
-  return `A restore of ${describeRange(mark)} began at ${mark.since}, and was not finished. Restore that range with \`${optionsOf(mark.source)} --replace\` to finish it, or with \`${optionsOf(mark.undo)} --replace\` to undo it. \`kvstore backup cancel --accept\` keeps the keys as they are.`;
+  const undo = wasEmpty(mark) ? '' : `, or with \`${optionsOf(mark.undo)} --replace\` to undo it`;
+  return `A restore of ${describeRange(mark)} began at ${mark.since}, and was not finished. Restore that range with \`${optionsOf(mark.source)} --replace\` to finish it${undo}. \`kvstore backup cancel --accept\` keeps the keys as they are.`;
 }
 
 export function optionsOf({ history, revision }: UnfinishedRestore['undo']): string {
   return `--from ${history} --revision ${revision}`;
+}
+
+function wasEmpty({ undo }: UnfinishedRestore): boolean {
+  return undo.revision === 0;
 }
 
 /** It names no prefix, because those who may list backups need not have rights to keys. */
