@@ -178,13 +178,14 @@ longTest()(
 longTest()(
   'a cancelled restore marks the store and its backups, until it is run again',
   async () => {
-    const old = await start('old');
+    const unverified = { KVSTORE_BACKUP_VERIFY: 'false' };
+    const old = await start('old', unverified);
     const values = Buffer.alloc(200_000, 'x');
     for (let n = 0; n < 400; n++) await fetch(old.url(`k/${n}`), { method: 'PUT', body: values });
     expect(backup(old, 'now').status).toBe(0);
     await old.stop();
 
-    const node = await start('new');
+    const node = await start('new', unverified);
     const kv = new KvClient(node.rest, { timeout: '60s' });
     expect(backup(node, 'restore', '--dry-run').rows).toMatchObject([{ written_keys: 400 }]);
     const started = kv.call('Restore', {});
