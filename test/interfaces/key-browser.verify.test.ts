@@ -504,7 +504,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     }
   });
 
-  test('a folder is restored from a backup, and existing keys are replaced only if asked', async () => {
+  test('a folder is restored from a backup, after a question that counts the changes', async () => {
     const folder = join(directory.path, 'backups');
     mkdirSync(folder);
     const other = await startNode('backed-up', { KVSTORE_BACKUP_FOLDER: folder });
@@ -526,7 +526,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await holds(`document.querySelector('[name=namespace]').placeholder === 'default'`);
     await page.click('Restore');
     await page.shows('This writes 1 key and deletes 0 keys.');
-    expect(await client.get('app/a')).toBe('new');
+    expect((await client.get('app/a'))?.value).toBe('new');
     await page.click('Yes, restore');
     await page.shows('done. Restored 1 key as of');
     await page.look('restore');
