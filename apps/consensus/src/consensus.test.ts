@@ -11,7 +11,7 @@ function open(
   disk: MemoryDisk,
   context: Partial<Pick<NodeContext, 'nodes' | 'cluster' | 'established' | 'hasNats'>> = {},
 ): Promise<Consensus> {
-  const fixed = { disk, group: 'g0', node: n1, timers: new ManualTimers() };
+  const fixed = { disk, dataPath: '/absent', group: 'g0', node: n1, timers: new ManualTimers() };
   const whole = {
     ...fixed,
     cluster: 'dev',

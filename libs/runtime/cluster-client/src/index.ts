@@ -29,8 +29,8 @@ export {
   LINEARIZABLE,
   type RevisionWaits,
 } from './kv-cluster.ts';
+export type { Consistency } from './consistency.ts';
 export type {
-  Consistency,
   DeleteRequest,
   GetRequest,
   GetResult,

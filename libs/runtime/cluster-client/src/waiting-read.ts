@@ -2,13 +2,8 @@
 import type { Failure } from '@kvstore/contract';
 import { type NodeId, revision, type Revision } from '@kvstore/std';
 import { type Query, revisionNeededBy } from '@kvstore/state-machine';
-import type {
-  Consistency,
-  GetRequest,
-  GetResult,
-  QueryAnswer,
-  QueryOptions,
-} from './kv-cluster.ts';
+import type { Consistency } from './consistency.ts';
+import type { GetRequest, GetResult, QueryAnswer, QueryOptions } from './kv-cluster.ts';
 
 interface Waiting {
   /** The read needs the leader's commit index, from a ReadIndex round or from the leader's lease. */

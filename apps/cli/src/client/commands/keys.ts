@@ -223,10 +223,12 @@ const patch: ClientCommand = {
     const request = {
       key,
       patch: validatedJson(await readValue(word, 'the patch'), 'the patch'),
-      conditions: {
-        ...(ifRevision !== undefined && { mod_revision_in: [ifRevision] }),
-        ...(ifVersion !== undefined && { version: ifVersion }),
-      },
+      ...((ifRevision ?? ifVersion) !== undefined && {
+        conditions: {
+          ...(ifRevision !== undefined && { mod_revision_in: [ifRevision] }),
+          ...(ifVersion !== undefined && { version: ifVersion }),
+        },
+      }),
     };
     const { version, revision } = await kv.call('Patch', request).catch(explainOldGateway);
     await output.printRows([{ key, version, revision }]);

@@ -4,7 +4,7 @@
  */
 import type { Failure } from '@kvstore/contract';
 import type { Revision } from '@kvstore/std';
-import type { Consistency } from '../kv-cluster.ts';
+import type { Consistency } from '../consistency.ts';
 import type { WatchRange } from './watch-range.ts';
 import type { WatchedRevision } from './watched-revision.ts';
 
