@@ -84,7 +84,11 @@ export class BackupSite {
 
   /** A new node that only restored users protect. */
   async startOpen(folder = this.newFolder(), ...args: readonly string[]): Promise<Node> {
-    const env = { ...this.#keyVariables, KVSTORE_BACKUP_FOLDER: this.#place };
+    const env = {
+      ...this.#keyVariables,
+      KVSTORE_BACKUP_FOLDER: this.#place,
+      KVSTORE_OPEN_ACCESS: 'true',
+    };
     const process = await NodeProcess.start({ dataDir: folder, env, args });
     return { folder, process, api: new StoreApi(process.rest, undefined, loginOf('ann')) };
   }
