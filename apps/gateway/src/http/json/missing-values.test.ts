@@ -117,6 +117,21 @@ test('REST: a merge patch that is a string is refused', async () => {
   expect(await refusalOf(`PATCH ${KEY}`, twiceEncoded, MERGE_PATCH)).toContain('is a JSON string');
 });
 
+test.each(['[{"op":"remove","path":"/a"}]', 'null', '5'])(
+  'REST: the patch %s is refused',
+  async (text) => {
+    const patch = JSON.parse(text) as never;
+    expect(await refusalOf(`PATCH ${KEY}`, patch, MERGE_PATCH)).toContain('is not an object');
+  },
+);
+
+test.each([KEY, '/api/v1/keys?prefix=a'])(
+  'REST: DELETE %s with a body is refused',
+  async (path) => {
+    expect(await refusalOf(`DELETE ${path}`, { if_version: 9 })).toContain('takes no body');
+  },
+);
+
 const PREFIX_RULES = [
   ['SchemaSet', 'prefix', { schema: '{}' }],
   ['SchemaCheck', 'prefix', { schema: '{}' }],

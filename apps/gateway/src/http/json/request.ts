@@ -25,6 +25,7 @@ import { refuseConditions, parseWriteConditions } from '../conditions.ts';
 import { refuseCoding } from '../content-coding.ts';
 import { digestsIn, verifyBody, verifyBodyAgainstHeaders } from '../digests.ts';
 import type { HttpCall } from '../http-call.ts';
+import { refuseBodyOfDelete } from '../ignored-body.ts';
 import type { HotExchange, KeyFields } from '../keys/key-exchange.ts';
 import { integerOf, timeoutOf } from '../parameters.ts';
 import { parseQuery, type Query } from '../query.ts';
@@ -71,6 +72,7 @@ export function requestDecoder<Message>(
       ...queryReader.read(query),
       ...headerValues(call, schema, query),
     };
+    if (!route.body && route.method === 'DELETE') await refuseBodyOfDelete(request.raw);
     if (route.body === 'patch')
       presetFields['patch'] = patchIn(call, await readVerifiedBody(request));
     const message =

@@ -6,6 +6,7 @@
  */
 import { Controller, Delete, Get, Inject, Put, Req, Res } from '@nestjs/common';
 import type { HttpReply, HttpRequest } from '@kvstore/nest-kit';
+import { refuseBodyOfDelete } from '../ignored-body.ts';
 import { NodeExchange } from './key-exchange.ts';
 import { KeyRoutes } from './key-routes.ts';
 
@@ -29,7 +30,8 @@ export class KeysController {
   }
 
   @Delete('*')
-  delete(@Req() request: HttpRequest, @Res() reply: HttpReply): Promise<void> {
+  async delete(@Req() request: HttpRequest, @Res() reply: HttpReply): Promise<void> {
+    await refuseBodyOfDelete(request.raw);
     return this.#routes.delete(new NodeExchange(request, reply));
   }
 }
