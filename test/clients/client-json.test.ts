@@ -59,6 +59,7 @@ describe.each(Object.entries(WAYS))('%s of a counter', (_way, apply) => {
 test.each<[string, (cart: string[]) => unknown]>([
   ['nothing', (cart) => void cart.push('milk')],
   ['"tea"', (cart) => cart.pop()],
+  ['a part of it', (cart) => cart.splice(0, 1)],
 ])('an update that changes its argument and returns %s is refused', async (returned, change) => {
   await kv.put('cart', ['tea']);
   const message = `has changed its argument, and returned ${returned}`;

@@ -4,7 +4,7 @@
  *
  * Invariant: a value that may be written can be read again.
  */
-import { fingerprintOf, refuseMutation } from '../keys/mutations.ts';
+import { fingerprintOf, membersOf, refuseMutation } from '../keys/mutations.ts';
 import { isThenable, rule } from '../model/checks.ts';
 import type { Entry } from '../model/entry.ts';
 import { KvError } from '../model/errors.ts';
@@ -93,8 +93,9 @@ export class ValueSchema {
     // return to its object even if `change` moves that object.
     const argument = stripped === undefined ? output : stripped.output;
     const original = fingerprintOf(argument);
+    const members = membersOf(argument);
     const changedValue = await change(argument);
-    refuseMutation(argument, changedValue, () => original);
+    refuseMutation(argument, changedValue, () => original, members);
     return changedValue === undefined || stripped === undefined
       ? changedValue
       : this.#restoreUnknownMembers(entry.key, changedValue, stripped);

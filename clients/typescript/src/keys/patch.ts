@@ -88,6 +88,8 @@ export function patchText(patch: unknown): string {
   const json = isBytes(patch) ? undefined : toJson(patch);
   if (json === undefined)
     throw invalid(`a patch must be a JSON value, not ${describeValue(patch)}`);
+  if (!json.startsWith('{'))
+    throw invalid('a patch must be an object: to replace the value, use put()');
   return json;
 }
 

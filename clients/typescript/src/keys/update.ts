@@ -13,7 +13,7 @@ import {
 import { isBytes, roundTripsAs, tryParseJson } from '../model/value.ts';
 import type { Written } from '../model/written.ts';
 import { sleep } from '../runtime/timer.ts';
-import { fingerprintOf, refuseMutation } from './mutations.ts';
+import { fingerprintOf, membersOf, refuseMutation } from './mutations.ts';
 import { asCounter, isIntegerText, mayBeConcatenated, needsString } from './text-counters.ts';
 
 /** The result of the function of an `update`: the new value, or nothing to leave the key unchanged. */
@@ -86,8 +86,14 @@ async function changedValue<Value>(entry: Entry<Value>, change: Change<Value>): 
   const current = entry.value;
   // JSON can be parsed again if need be, but the entry may have no other copy of its bytes.
   const bytesBefore = isBytes(current) ? entry.bytes().slice() : undefined;
+  const members = membersOf(current);
   const result = await change(current, entry);
-  refuseMutation(current, result, () => fingerprintOf(bytesBefore ?? tryParseJson(entry.text())));
+  refuseMutation(
+    current,
+    result,
+    () => fingerprintOf(bytesBefore ?? tryParseJson(entry.text())),
+    members,
+  );
   if (!mayBeConcatenated(entry, result)) return result;
   const counter = asCounter(entry) as Entry<Value>;
   try {
