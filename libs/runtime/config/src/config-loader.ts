@@ -364,7 +364,11 @@ function readIfPresent(path: string): Uint8Array | undefined {
 function unknownKeyError(path: string, key: string, table: readonly TableEntry[]): StartError {
   const options = table.map(([, option]) => option);
   if (!options.some((option) => option.secret && option.key === key))
-    return unknownNameError(`key of ${path}`, key, options.map(yamlPath));
+    return unknownNameError(
+      `key of ${path}`,
+      key,
+      new Set(options.flatMap((option) => [yamlPath(option), flatKeyOf(option)])),
+    );
   return configurationError(
     `${key} in ${path} is a secret: put it into a file, and name that in ${key}_file`,
   );

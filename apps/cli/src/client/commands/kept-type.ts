@@ -20,7 +20,8 @@ export async function withKeptType(
   value: string | Uint8Array,
 ): Promise<TypedValue> {
   const present = await kv.get(key, { omitLarge: true }).catch((error: unknown) => {
-    if (!KvError.is(error, 'PERMISSION_DENIED')) throw error;
+    // A standby refuses the write too, and names the remedy for that.
+    if (!KvError.is(error, 'PERMISSION_DENIED') && !KvError.is(error, 'NOT_PRIMARY')) throw error;
   });
   if (present === undefined) return { value, type: undefined };
   const type = present.contentType;

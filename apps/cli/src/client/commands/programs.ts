@@ -39,9 +39,11 @@ const env: ClientCommand = {
     } = given;
     const prefix = /[\p{L}\p{M}\p{N}]$/u.test(typedPrefix) ? `${typedPrefix}/` : typedPrefix;
     const entries = await Array.fromAsync(kv.list(prefix, { omitLarge: true }));
-    if (entries.length === 0 && prefix !== typedPrefix) await refuseOtherSeparator(kv, typedPrefix);
+    const mayBeEmpty = given.has('allow-empty');
+    if (entries.length === 0 && prefix !== typedPrefix && !mayBeEmpty)
+      await refuseOtherSeparator(kv, typedPrefix);
     const variables = await variablesOf(prefix, entries);
-    if (Object.keys(variables).length === 0 && !given.has('allow-empty')) {
+    if (Object.keys(variables).length === 0 && !mayBeEmpty) {
       throw new CommandError(
         `there are no keys below ${JSON.stringify(prefix)}, so the program was not started. Check the prefix and the namespace, or add --allow-empty`,
       );
@@ -73,7 +75,7 @@ async function refuseOtherSeparator(kv: KvClient, folder: string): Promise<void>
     for await (const key of kv.keys(folder)) {
       if (key === folder) continue;
       throw new CommandError(
-        `there are no keys in the folder ${folder}/. If keys such as ${key} are meant, end the prefix with their separator, as in ${folder}. or ${folder}_`,
+        `there are no keys in the folder ${folder}/. If keys such as ${key} are meant, end the prefix with their separator, as in ${folder}. or ${folder}_. If the folder may be empty, add --allow-empty`,
       );
     }
   } catch (error) {

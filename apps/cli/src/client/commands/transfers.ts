@@ -66,6 +66,10 @@ const exportKeys: ClientCommand = {
     // The 1 is the minimum. Without the option, the revision is undefined.
     const revision = args.number('revision', 1);
     if (chosenNamespace === undefined) await refuseOtherNamespaces(kv);
+    if (prefix.includes('*') && (await kv.count(prefix)) === 0)
+      throw new UsageError(
+        `no key begins with ${prefix}: a prefix is literal text, so leave out the *`,
+      );
     const progress = new Progress('keys', args.has('progress'));
     let leasedCount = 0;
     const readOptions = revision === undefined ? {} : { revision };

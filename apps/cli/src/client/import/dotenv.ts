@@ -126,6 +126,12 @@ function unquotedValueAt(
   { hash }: DotenvOptions,
 ): string {
   const value = matchAt(UNQUOTED, text, start)?.[0] ?? '';
+  const first = value.charAt(0);
+  if (QUOTES.has(first) && !value.includes(first, 1))
+    throw new Unreadable(
+      place,
+      'the quote of this value is not closed: close it, or put the whole value in other quotes',
+    );
   const end = start + value.length;
   if (hash === 'comment' || text[end] !== '#' || /\s/.test(text.charAt(end - 1))) return value;
   if (hash === 'text') return matchAt(UNQUOTED_WITH_HASH, text, start)?.[0] ?? '';
