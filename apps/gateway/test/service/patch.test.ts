@@ -55,9 +55,9 @@ test.each([
   [/is not JSON \(at byte 5/, '{"a":}'],
   [/patch is empty/, ''],
   [/"a" twice/, '{"a":1,"\\u0061":2}'],
-  [/deeper than 64/, '['.repeat(100_000)],
+  [/deeper than 64/, `{"a":${'['.repeat(100_000)}`],
   [/not UTF-8/, Buffer.from('"\xff"', 'latin1')],
-  [/327680/, `"${'x'.repeat(400_000)}"`],
+  [/327680/, `{"a":"${'x'.repeat(400_000)}"}`],
 ])('a bad patch is refused: %s', async (reason, body) => {
   await kv.put('k', {});
   expect(problemOf(await send('k', body)).detail).toMatch(reason);

@@ -120,7 +120,7 @@ test('a .env file has the values that dotenv reads', async () => {
     "SINGLE=' $PLAIN\\n '",
     'LINES=`1',
     'NOT=2`',
-    'OPEN="a',
+    'INNER="a"b',
     'db.url-1=x://y?a=b#c',
     'TWICE=2',
   ];
@@ -133,11 +133,15 @@ test('a .env file has the values that dotenv reads', async () => {
       ['DOUBLE', 'a\n#\\"b\\"'],
       ['SINGLE', ' $PLAIN\\n '],
       ['LINES', '1\nNOT=2'],
-      ['OPEN', '"a'],
+      ['INNER', '"a"b'],
       ['db.url-1', 'x://y?a=b'],
       ['TWICE', '2'],
     ]);
   }
+});
+
+test('a quote of a .env file that is not closed is refused', async () => {
+  await expect(read('A=1\nB="open', 7)).rejects.toThrow('line 2: the quote');
 });
 
 test('a # within a word of a .env file is text if the user says so', async () => {

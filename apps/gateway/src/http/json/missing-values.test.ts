@@ -117,7 +117,7 @@ test('REST: a merge patch that is a string is refused', async () => {
   expect(await refusalOf(`PATCH ${KEY}`, twiceEncoded, MERGE_PATCH)).toContain('is a JSON string');
 });
 
-test.each(['[{"op":"remove","path":"/a"}]', 'null', '5'])(
+test.each(['[{"op":"remove","path":"/a"}]', 'true', '5'])(
   'REST: the patch %s is refused',
   async (text) => {
     const patch = JSON.parse(text) as never;
