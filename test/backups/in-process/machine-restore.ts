@@ -10,17 +10,17 @@ import {
 } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8, type Revision } from '@kvstore/std';
 import { realClock, realTimers } from '@kvstore/testing';
-import type { TestMachine } from '../../../../model/state-machine/src/machine.test-support.ts';
-import { countQuery } from '../../scratch/count-live.ts';
-import { LiveKeys } from '../../scratch/live-keys.ts';
-import type { ScratchStore } from '../../scratch/scratch-store.ts';
-import { ClusterTarget } from '../cluster-target.ts';
-import type { ClusterCalls } from '../cluster-writes.ts';
-import type { RestoreCheckpoint } from '../restore-checkpoint.ts';
-import { restoreKeys } from '../restore-keys.ts';
-import { planRestore } from '../restore-plan.ts';
-import { RestoreProgress } from '../restore-progress.ts';
-import { Retrier } from '../retry.ts';
+import type { TestMachine } from '../../../libs/model/state-machine/src/machine.test-support.ts';
+import { countQuery } from '../../../libs/backup/src/scratch/count-live.ts';
+import { LiveKeys } from '../../../libs/backup/src/scratch/live-keys.ts';
+import type { ScratchStore } from '../../../libs/backup/src/scratch/scratch-store.ts';
+import { ClusterTarget } from '../../../libs/backup/src/restore/cluster-target.ts';
+import type { ClusterCalls } from '../../../libs/backup/src/restore/cluster-writes.ts';
+import type { RestoreCheckpoint } from '../../../libs/backup/src/restore/restore-checkpoint.ts';
+import { restoreKeys } from '../../../libs/backup/src/restore/restore-keys.ts';
+import { planRestore } from '../../../libs/backup/src/restore/restore-plan.ts';
+import { RestoreProgress } from '../../../libs/backup/src/restore/restore-progress.ts';
+import { Retrier } from '../../../libs/backup/src/restore/retry.ts';
 
 export interface MachineRestore {
   readonly prefix?: string;

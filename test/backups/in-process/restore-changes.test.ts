@@ -4,17 +4,17 @@ import { encodeUtf8, SeededRandom } from '@kvstore/std';
 import {
   folderQuota,
   quota,
-} from '../../../../model/state-machine/src/features/definitions.test-support.ts';
+} from '../../../libs/model/state-machine/src/features/definitions.test-support.ts';
 import {
   addIndex,
   settle,
-} from '../../../../model/state-machine/src/features/indexes.test-support.ts';
+} from '../../../libs/model/state-machine/src/features/indexes.test-support.ts';
 import {
   put,
   TestMachine,
   write,
-} from '../../../../model/state-machine/src/machine.test-support.ts';
-import { namesOf, restoreMachine, valuesOf } from './machine-restore.test-support.ts';
+} from '../../../libs/model/state-machine/src/machine.test-support.ts';
+import { namesOf, restoreMachine, valuesOf } from './machine-restore.ts';
 
 const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8];
 const JOB = '{"data":1,"attempts":0}';
