@@ -127,6 +127,8 @@ test('a backup remembers the token, in both kinds of restore', async () => {
     expect(await statusOfRead(node)).toBe(503);
   });
   expect(
-    await during(optionsOf(withToken, 'running'), (node) => statusOfRead(node, AS_OWNER)),
+    await during(optionsOf([...withToken, ...withBackups], 'running'), (node) =>
+      statusOfRead(node, AS_OWNER),
+    ),
   ).toBe(200);
 });

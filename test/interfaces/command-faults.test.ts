@@ -98,7 +98,7 @@ test('del prints the keys that it has deleted, and names those that failed', asy
 
 test('an unknown outcome of one key decides the exit code of put', async () => {
   faults = [forbid, loseAnswer, forbid];
-  expect(await kvstore('put a 1 b 2 --if-absent')).toMatchObject({
+  expect(await kvstore('put a 1 b 2 --if-absent --json')).toMatchObject({
     code: 5,
     notices: expect.stringMatching(/failed for .; unknown for ./),
   });

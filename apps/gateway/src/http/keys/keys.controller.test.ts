@@ -384,11 +384,11 @@ describe('delete', () => {
     expect((await gateway.request(`${KEYS}a?strict=false`, { method: 'DELETE' })).status).toBe(204);
   });
 
-  test('a body is ignored, and the connection stays usable', async () => {
+  test('a body is refused, and the connection stays usable', async () => {
     const both = await gateway.exchange(
       `DELETE ${KEYS}a HTTP/1.1\r\nhost: x\r\ncontent-type: ;\r\ncontent-length: 3\r\n\r\nabcGET ${KEYS}a HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n`,
     );
-    expect(both.match(/HTTP\/1\.1 \d+/g)).toEqual(['HTTP/1.1 204', 'HTTP/1.1 404']);
+    expect(both.match(/HTTP\/1\.1 \d+/g)).toEqual(['HTTP/1.1 400', 'HTTP/1.1 404']);
   });
 });
 

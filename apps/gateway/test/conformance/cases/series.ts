@@ -89,8 +89,8 @@ export const seriesGet: OperationCases = {
   route: 'GET /api/v1/series/{name}',
   cases: {
     'a bound in seconds is refused, and one that may be meant gets a warning': [
-      { ask: { name, to: String(T / 1_000) }, reply: 'INVALID_ARGUMENT' },
       { ask: { name, to: String(WHOLE_MINUTE) }, reply: { warning } },
+      { ask: { name, to: String(T / 1_000) }, reply: 'INVALID_ARGUMENT' },
     ],
     'a late sample is counted in its bucket, and pages go on': [
       { series: name, samples: [sample(1_000, 1), sample(61_000, 4), sample(62_000, 0.5)] },
@@ -140,9 +140,6 @@ export const seriesDelete: OperationCases = {
   method: 'SeriesDelete',
   route: 'DELETE /api/v1/series/{name}',
   cases: {
-    'a bound in seconds is refused': [
-      { ask: { name, from: String(WHOLE_MINUTE) }, reply: 'INVALID_ARGUMENT' },
-    ],
     'a range within a block takes one revision, and leaves the other samples': [
       { series: name, samples: [sample(0, 1), sample(1, 2), sample(2, 3)] },
       { ask: { name, from: `${T + 1}`, to: `${T + 2}` }, reply: { deleted: 1, revision: 2 } },

@@ -43,7 +43,6 @@ import { BlockScan, LINEARIZABLE_FIELDS, type StoredBlock } from './block-scan.t
 import { BLOCK_CONTENT_TYPE, encodeBlock, type Sample, uniqueSalt } from './block.ts';
 import { BLOCK_BYTES, HELD_BYTES_MAX, nextSample } from './merge.ts';
 import { deletionRefusal } from './refusal.ts';
-import { refuseSeconds } from './seconds.ts';
 import { type RangeFields, rangeOf, type TimeRange } from './time-range.ts';
 
 /** Changing a block takes up to two operations: its delete, and the put of its remainder. */
@@ -117,7 +116,6 @@ class Deletion {
     this.#namespace = namespaceOf(request);
     this.#prefix = seriesKeyPrefix(request.name);
     this.#range = rangeOf(request);
-    refuseSeconds([request.from, request.to].map(Number));
     this.#context = context;
     this.#timeLeft = new TimeLeft(context.timeoutMs);
   }
