@@ -185,6 +185,7 @@ export async function openService(
     client: context.client,
     ownHistoryId: () => service.ownHistoryId(),
     wasTakenOver: () => service.wasTakenOver(),
+    archiveError: () => service.state.archiveError,
     keys: settings.keys,
     isEncrypted: context.keyring !== undefined,
     folder: join(context.dataPath, 'restore'),

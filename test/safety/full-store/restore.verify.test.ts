@@ -4,7 +4,14 @@ import { appendFileSync, mkdirSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { killLeftovers } from '../../support/node-process.ts';
-import { CASE_MS_MAX, MB, type Shape, SHAPES, SmallStore } from './small-store.ts';
+import {
+  CASE_MS_MAX,
+  fillUntilRefused,
+  MB,
+  type Shape,
+  SHAPES,
+  SmallStore,
+} from './small-store.ts';
 
 const KEYS = 192;
 const VALUE_BYTES = MB / 4;
@@ -95,6 +102,40 @@ test.concurrent.each(SHAPES)(
     expect((await stateOf())?.written_keys).toBeLessThan(KEYS);
     expect((await kv.get('app/1/99'))?.bytes()).toEqual(wanted);
     await expectUndisturbed();
+  },
+  CASE_MS_MAX,
+);
+
+test(
+  'a full store refuses a restore that writes at once, and takes one that only deletes',
+  async () => {
+    await using store = new SmallStore(SHAPES[0]!, 200);
+    mkdirSync(join(store.path, 'backups'));
+    await store.start({
+      KVSTORE_BACKUP_FOLDER: join(store.path, 'backups'),
+      KVSTORE_BACKUP_VERIFY: 'false',
+    });
+    const { kv } = store;
+    const { revision: first } = await kv.put('kept', 'x');
+    await store.succeed('backup', 'now');
+    const { revision: beforeRunaway } = await kv.put('kept', 'y');
+    await store.succeed('backup', 'now');
+    // The log gives up its reserve once it is archived, which admits writes again.
+    for (let round = 0; round < 3; round++) {
+      await fillUntilRefused(store);
+      await store.succeed('backup', 'now');
+    }
+    await fillUntilRefused(store);
+    const restore = (...words: string[]) => store.run('backup', 'restore', '--replace', ...words);
+
+    const refused = await restore('--prefix', 'kept', '--revision', `${first}`);
+    expect(refused.output).toMatch(/Nothing was changed: .*NO_SPACE/);
+    expect(await store.succeed('backup', 'list')).not.toContain('was not finished');
+    const typo = await restore('--prefix', 'typo/', '--revision', `${first}`);
+    expect(typo.output).toContain('Check the prefix');
+
+    expect(await restore('--all', '--revision', `${beforeRunaway}`)).toMatchObject({ code: 0 });
+    expect(await kv.count('')).toBe(1);
   },
   CASE_MS_MAX,
 );

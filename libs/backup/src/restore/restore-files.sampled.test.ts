@@ -120,6 +120,7 @@ async function throughLog({ target }: Old, point: RestoreFilesOptions['request']
     cluster,
     isEncrypted: false,
     room: AMPLE_ROOM,
+    archiveError: () => undefined,
     progress,
     scratch: {
       folder: join(folder, 'scratch'),

@@ -32,6 +32,7 @@ let history: TestHistory;
 let records: readonly BackupRecord[];
 let cluster: MemoryCluster;
 let room = AMPLE_ROOM;
+let own: { clusterId: string; archiveError?: Error } = { clusterId: NEW };
 
 beforeAll(async () => {
   history = await TestHistory.begin(11);
@@ -46,6 +47,7 @@ beforeAll(async () => {
 beforeEach(() => {
   cluster = new MemoryCluster();
   room = AMPLE_ROOM;
+  own = { clusterId: NEW };
 });
 afterAll(async () => {
   await history.close();
@@ -73,7 +75,8 @@ async function restore(
   await runRestore({
     target: from,
     keys: [],
-    clusterId: NEW,
+    clusterId: own.clusterId,
+    archiveError: () => own.archiveError,
     cluster,
     isEncrypted: false,
     room,
@@ -121,6 +124,18 @@ test.each(some([1, 2, 3, 4, 5, 6], 1))(
     expect(cluster.present).toBeGreaterThan(revision + 1_000_000_000);
   },
 );
+
+test('the latest state replaces no keys while the archive is failing, unless it is named', async () => {
+  await restore({});
+  own = { clusterId: OLD.id, archiveError: new Error('the folder is full') };
+  await expect(restore({ replace: true })).rejects.toMatchObject({
+    message: expect.stringContaining(
+      'later writes would be lost for good: the folder is full',
+    ) as string,
+    remedy: expect.stringContaining(`--revision ${history.revision}`) as string,
+  });
+  expect((await restore({ replace: true, revision: history.revision })).state.phase).toBe('done');
+});
 
 test('only what differs is changed, and a dry run counts it first', async () => {
   const request = { backup: records[0]!.id, from: OLD.id, replace: true };

@@ -58,6 +58,8 @@ export interface RestoreOptions extends Pick<SourceOptions, 'target' | 'keys' | 
    */
   readonly scratch: ScratchStoreOptions;
   readonly room: WorkRoom;
+  /** Why this cluster's log is not being archived, if it is not. */
+  readonly archiveError: () => Error | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -182,6 +184,7 @@ class RestoreRun {
         throw error;
       },
     );
+    if (source.id === clusterId && revision === undefined) await this.#expectLatest(rebuilt);
     const keyCount = countLive(this.#scratch, rebuilt.revision, this.#range);
     if (keyCount === 0) await throwIfSourceIsAmbiguous();
     this.#warnings.push(
@@ -204,6 +207,19 @@ class RestoreRun {
     });
     progress.beginPhase('comparing', keyCount);
     return { ...rebuilt, source };
+  }
+
+  /** While the archive fails, the latest state in the backups lacks writes that nobody means to undo. */
+  async #expectLatest({ revision, logTime }: Rebuilt): Promise<void> {
+    const { time, revision: named, backup, replace } = this.#request;
+    const error = this.#options.archiveError();
+    if (error === undefined || !replace || (time ?? named ?? backup) !== undefined) return;
+    if ((await this.#options.cluster.revision()) <= revision) return;
+    throw new BackupError(
+      'REFUSED',
+      `the backups end at ${new Date(logTime).toISOString()}, so later writes would be lost for good: ${error.message}`,
+      `Get backups running first, or choose that state with \`--revision ${revision}\`.`,
+    );
   }
 
   async #chooseSource(from: string | undefined, prefersOwn: boolean): Promise<SourceCluster> {
@@ -240,7 +256,9 @@ class RestoreRun {
     });
     const { counts } = plan;
     if (this.#mustFindNoKeys) this.#expectNoKeys(counts.replacedKeys + counts.deletedKeys);
-    const changes = { keys: counts.writtenKeys + counts.deletedKeys, bytes: counts.bytes };
+    // A full store admits deletes, so a restore that only deletes needs no room.
+    const changedKeys = counts.writtenKeys === 0 ? 0 : counts.writtenKeys + counts.deletedKeys;
+    const changes = { keys: changedKeys, bytes: counts.bytes };
     // Only files show how well the keys compress.
     await scratch.flush();
     const { folder } = this.#options.scratch;

@@ -87,8 +87,10 @@ export async function halfRestoredWarnings(
 
 /** Says what is left half restored, and the ways out. */
 export function describeUnfinished(mark: UnfinishedRestore): string {
-  const undo = wasEmpty(mark) ? '' : `, or with \`${optionsOf(mark.undo)} --replace\` to undo it`;
-  return `A restore of ${describeRange(mark)} began at ${mark.since}, and was not finished. Restore that range with \`${optionsOf(mark.source)} --replace\` to finish it${undo}. \`kvstore backup cancel --accept\` keeps the keys as they are.`;
+  const undo = wasEmpty(mark) ? '' : ` To undo it, give \`${optionsOf(mark.undo)}\` instead.`;
+  const finish = `kvstore backup restore ${rangeOptions(mark)} --replace ${optionsOf(mark.source)}`;
+  const prefixNote = mark.prefix === undefined ? '' : ', with the prefix of that restore';
+  return `A restore of ${describeRange(mark)} began at ${mark.since}, and was not finished. \`${finish}\` finishes it${prefixNote}.${undo} \`kvstore backup cancel --accept\` keeps the keys as they are.`;
 }
 
 export function optionsOf({ history, revision }: UnfinishedRestore['undo']): string {
@@ -103,6 +105,11 @@ function wasEmpty({ undo }: UnfinishedRestore): boolean {
 function describeRange({ namespace, prefix }: Range): string {
   if (namespace === undefined) return 'everything';
   return `${prefix === undefined ? '' : 'a prefix of '}the namespace ${namespace}`;
+}
+
+function rangeOptions({ namespace, prefix }: Range): string {
+  if (namespace === undefined) return '--all';
+  return `--namespace ${namespace}${prefix === undefined ? '' : ' --prefix PREFIX'}`;
 }
 
 function covers(outer: Range, inner: Range): boolean {

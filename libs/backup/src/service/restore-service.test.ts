@@ -37,6 +37,7 @@ function open(
     clusterId: 'first',
     ownHistoryId: () => Promise.resolve('01234567-89ab-cdef-0123-456789abcdef'),
     wasTakenOver: () => Promise.resolve(false),
+    archiveError: () => undefined,
     client: {
       write: silent,
       query: silent,

@@ -29,7 +29,7 @@ import { ClusterTarget } from '../restore/cluster-target.ts';
 import { Retrier } from '../restore/retry.ts';
 import { hasEnded, readCheckpoint, type RestoreCheckpoint } from '../restore/restore-checkpoint.ts';
 import { RestoreProgress } from '../restore/restore-progress.ts';
-import { removeScratch, runRestore } from '../restore/run-restore.ts';
+import { removeScratch, type RestoreOptions, runRestore } from '../restore/run-restore.ts';
 import {
   clearMarks,
   decodeMarks,
@@ -51,6 +51,7 @@ export interface RestoreServiceOptions {
   readonly ownHistoryId: () => Promise<string>;
   /** Whether another node's backup service has run for the cluster since this one last did. */
   readonly wasTakenOver: () => Promise<boolean>;
+  readonly archiveError: RestoreOptions['archiveError'];
   readonly client: ClusterCalls;
   /** The features of the state machine, as the cluster's storages have them. */
   readonly features: readonly ApplyFeature[];

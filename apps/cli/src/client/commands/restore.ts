@@ -51,8 +51,9 @@ export const restore: ClientCommand = {
   },
   async run(session, args) {
     const isDryRun = args.has('dry-run');
+    const request = requestOf(args, session.chosenNamespace);
     const { restore: initialState } = await session.kv
-      .call(isDryRun ? 'RestorePreview' : 'Restore', requestOf(args, session.chosenNamespace))
+      .call(isDryRun ? 'RestorePreview' : 'Restore', request)
       .catch(rethrowRefusal);
     if (initialState === undefined)
       throw new CommandError(
@@ -69,6 +70,11 @@ export const restore: ClientCommand = {
           new Progress('', args.has('progress')),
         );
     for (const warning of state.warnings ?? []) warn(warning);
+    if (hasRange(request) && foundNoKeys(state)) {
+      throw new CommandError(
+        'Nothing was changed: neither the store nor that state of the backup has keys there. Check the prefix and the namespace, or choose an earlier state with --time.',
+      );
+    }
     if (session.output.isJson) return session.output.printJson(state);
     const linesOf = isDryRun ? previewLines : resultLines;
     const lines = state.phase === 'done' ? linesOf(state) : startedLines(state);
@@ -92,10 +98,23 @@ export const cancelRestore: ClientCommand = {
     const { restore: last, unfinished_restores: unfinished = [] } = backups;
     if (output.isJson) return output.printJson({ restore: last, unfinished_restores: unfinished });
     const isStopping = last !== undefined && last.phase !== 'done' && last.phase !== 'failed';
-    const result = isStopping ? 'The restore is stopping.' : 'No restore is running now.';
+    const idle = request.accept
+      ? 'The keys stay as they are, without a mark.'
+      : 'No restore is running now.';
+    const result = isStopping ? 'The restore is stopping.' : idle;
     await output.write(`${[result, ...unfinished].join('\n')}\n`);
   },
 };
+
+function hasRange({ namespace, prefix }: { namespace?: string; prefix?: string }): boolean {
+  return Boolean(namespace ?? prefix);
+}
+
+function foundNoKeys(state: State): boolean {
+  const { keys, deleted_keys, expired_keys, leased_keys, kept_keys } = state;
+  const counts = [keys, deleted_keys, expired_keys, leased_keys, kept_keys];
+  return state.phase === 'done' && !counts.some(Boolean);
+}
 
 function warn(text: string): void {
   notice(`warning: ${text}`);

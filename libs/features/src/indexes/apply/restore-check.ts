@@ -29,7 +29,7 @@ export async function checkIndexable(
   const { namespace, name } = index.id;
   return {
     cause: `the index ${name} of the namespace ${namespace} would refuse a key of the backup: ${conflict}`,
-    remedy: `Remove it with \`kvstore index remove ${name} -n ${namespace}\`, and restore again. Then add it again: its build names the key that does not fit.`,
+    remedy: `If a key outside the range has that value now, change it, or restore a wider prefix. Otherwise remove the index with \`kvstore index remove ${name} -n ${namespace}\`, and restore again. Then add it again: its build names the key that does not fit.`,
   };
 }
 

@@ -1,6 +1,7 @@
 /** How much disk space the store's own work may take, by the members' statuses (ADR 53). */
-import type { DiskRoom } from '@kvstore/contract';
+import { type DiskRoom, SpaceLevel } from '@kvstore/contract';
 import type { NodeStatus } from '../kv-cluster.ts';
+import { leaderOf } from './way-out.ts';
 
 /** What a revision takes on disk besides its key and value. */
 const REVISION_BYTES = 150;
@@ -20,9 +21,11 @@ export function roomForWrites({ keys, bytes }: { keys: number; bytes: number }):
 
 /**
  * The room for work that every member stores, such as a restore: the most that a majority has.
- * Members on one volume share its room. A member that reports none counts as unlimited.
+ * Members on one volume share its room. A member that reports none counts as unlimited. A store
+ * that refuses its writers has no room.
  */
 export function roomInStore(nodes: readonly NodeStatus[]): number {
+  if ((leaderOf(nodes)?.space?.admission ?? SpaceLevel.ample) >= SpaceLevel.low) return 0;
   const rooms = nodes.map(({ consensus, storage }) => {
     if (storage?.disk === undefined) return Infinity;
     const { volume, isLimited, roomBytes } = storage.disk;

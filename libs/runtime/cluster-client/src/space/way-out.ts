@@ -128,7 +128,14 @@ function stepsInStore(nodes: readonly NodeStatus[]): readonly string[] {
     'the largest prefixes with `kvstore du`, and remove one with `kvstore del --prefix`.';
   const holds = historyHolds.map(describeHold);
   if (leaderOf(nodes)?.space?.admission !== SpaceLevel.critical)
-    return [`Find ${remove}`, `Two minutes later, ${compact} frees the space.`, ...holds];
+    return [
+      `Find ${remove}`,
+      `Two minutes later, ${compact} frees the space.`,
+      ...(hasHistory(nodes)
+        ? ['After deletes or the removal of an index, that alone may be enough.']
+        : []),
+      ...holds,
+    ];
   if (!hasHistory(nodes)) return [];
   return [
     `Run ${compact}: it frees history that is two minutes old.`,
@@ -144,7 +151,7 @@ function stepsForLog(nodes: readonly NodeStatus[]): readonly string[] {
   );
   if (heldBytes === 0) return [];
   return [
-    `The log (${sizeText(heldBytes)}) is kept until the backup service archives it: get backups running, or add \`--discard-unarchived\` to \`kvstore compact\`.`,
+    `The log (${sizeText(heldBytes)}) is kept until the backup service archives it, which normally takes seconds. If backups are failing, get them running, or add \`--discard-unarchived\` to \`kvstore compact\`.`,
   ];
 }
 

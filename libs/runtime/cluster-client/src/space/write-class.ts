@@ -30,6 +30,9 @@ export function writeClassOf(
     // A worker needs a lease and a lock before it can drain its queue.
     case 'lease-grant':
       return WriteClass.deleting;
+    // It stores nothing, and a full restore that only deletes begins with it.
+    case 'skip-ahead':
+      return WriteClass.deleting;
     case 'mirror-apply':
       return copiesData(command.items) ? WriteClass.growing : WriteClass.deleting;
     case 'transaction':
@@ -64,7 +67,6 @@ export function writeClassOf(
     case 'upload-chunk':
     case 'put-upload':
     case 'advance-revision':
-    case 'skip-ahead':
     case 'active-active':
       return WriteClass.growing;
     default:
