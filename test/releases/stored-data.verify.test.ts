@@ -283,7 +283,8 @@ test.each(RELEASES_WITH_RESTORED_STORE)(
       'restored',
       directory.path,
     );
-    const { rest } = await NodeProcess.start({ dataDir: directory.path, env: clockAt(timeMs) });
+    const env = { ...clockAt(timeMs), KVSTORE_BACKUP_TYPE: 'none' };
+    const { rest } = await NodeProcess.start({ dataDir: directory.path, env });
     expect(await readRestoredStore(rest)).toMatchObject(answers);
     // A key that has replaced a live one is one version ahead.
     expect(answers['keys']?.body).toMatchObject({
