@@ -18,6 +18,7 @@ import {
   recording,
   RELEASED_LEVELS,
   releasedNode,
+  storeSettings,
   unpackStore,
 } from '../fixtures.ts';
 
@@ -107,7 +108,8 @@ test.each(['f2b7a88e', 'de9cc9d3', '5aa8b6ef'] as const)(
     const store = { release, kind: 'plain' } as const;
     const { timeMs, lease, answers } = recording(store);
     unpackStore(store, directory.path);
-    const options = { dataDir: directory.path, env: clockAt(timeMs) };
+    const env = { ...clockAt(timeMs), ...storeSettings(directory.path, store.kind) };
+    const options = { dataDir: directory.path, env };
     const upgraded = await NodeProcess.start(options);
     await senderTo(upgraded.rest)('PUT', 'keys/new', { body: 'new' });
     await upgraded.stop();
@@ -125,7 +127,8 @@ test('the newest release opens its data after an upgrade, unless the feature lev
   const store = { release: NEWEST_RELEASE, kind: 'plain' } as const;
   const { timeMs, lease, answers } = recording(store);
   unpackStore(store, directory.path);
-  const options = { dataDir: directory.path, env: clockAt(timeMs) };
+  const env = { ...clockAt(timeMs), ...storeSettings(directory.path, store.kind) };
+  const options = { dataDir: directory.path, env };
   const upgraded = await NodeProcess.start(options);
   await senderTo(upgraded.rest)('PUT', 'keys/new', { body: 'new' });
   await upgraded.stop();
