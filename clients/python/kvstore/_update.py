@@ -31,4 +31,4 @@ def _is_repeated_counter(entry: Entry, result: Any) -> bool:
     text = entry.value
     if entry.content_type != 'text/plain' or not is_integer_text(text) or not isinstance(result, str):
         return False
-    return result == text * (len(result) // len(text))
+    return bool(result == text * (len(result) // len(text)))
