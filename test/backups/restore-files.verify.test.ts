@@ -207,7 +207,7 @@ test('an encrypted store comes back under another master key, and its own backup
   await backUp(node);
   await node.stop();
   expect(await restore('last', ...keys, '--from', 'second')).toMatchObject({ code: 0 });
-  const last = await start('last', ...keys);
+  const last = await start('last', ...destination(), ...keys);
   await expectMarkers(last.rest, 'first', 'second', 'third');
   await last.stop();
   expect(filesWithMarker(directory.path)).toEqual([]);

@@ -77,7 +77,7 @@ export class BackupSite {
 
   async startWithoutBackups(folder: string): Promise<Node> {
     const { KVSTORE_BACKUP_KEY_FILE: _, ...keys } = this.#keyVariables;
-    const env = { ...keys, KVSTORE_AUTH_TOKEN_FILE: this.#tokenFile };
+    const env = { ...keys, KVSTORE_AUTH_TOKEN_FILE: this.#tokenFile, KVSTORE_BACKUP_TYPE: 'none' };
     const process = await NodeProcess.start({ dataDir: folder, env });
     return { folder, process, api: new StoreApi(process.rest, `Bearer ${TOKEN}`) };
   }
