@@ -21,3 +21,8 @@ test.each([
 ])('no warning is given for %p', (env) => {
   expect(keptByNpm(env, 'npm start', FLAGS)).toBeUndefined();
 });
+
+test('a timeout in .npmrc does not stop the start', () => {
+  const env = { npm_package_name: 'kvstore', npm_config_timeout: '60000' };
+  expect(keptByNpm(env, 'npm run cluster', ['--timeout'])).toBeUndefined();
+});

@@ -1,3 +1,6 @@
+/** npm always sets the first itself, and many an `.npmrc` has the second. */
+const SET_BY_NPM = new Set(['--prefix', '--timeout']);
+
 /**
  * Detects options that npm has swallowed. In `npm start --data-dir=x`, without `--`, npm takes the
  * option as its own, and the store would silently start in another directory. npm exposes each such
@@ -12,10 +15,10 @@ export function keptByNpm(
   // Check only KVStore's own npm scripts. In another project's script, the option may be meant for
   // a different program.
   if (env['npm_package_name'] !== 'kvstore') return undefined;
-  // Skip `--prefix`, because npm always sets `npm_config_prefix` itself.
   const swallowed = flags.filter(
     (flag) =>
-      flag !== '--prefix' && env[`npm_config_${flag.slice(2).replaceAll('-', '_')}`] !== undefined,
+      !SET_BY_NPM.has(flag) &&
+      env[`npm_config_${flag.slice(2).replaceAll('-', '_')}`] !== undefined,
   );
   const [first] = swallowed;
   if (first === undefined) return undefined;
