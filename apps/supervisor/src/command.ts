@@ -6,11 +6,10 @@
  * The command `run` makes this process the supervisor, the parent of a local cluster's processes.
  * Most others ask a running supervisor through its control socket, or call a gateway's admin API.
  */
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { assert, assertNever } from '@kvstore/std';
-import { keptByNpm } from '@kvstore/config';
+import { keptByNpm, memberFolders } from '@kvstore/config';
 import { disarmUserSignals, shrinkAfterStart } from '@kvstore/lifecycle';
 import { AdminClient } from './commands/admin-client.ts';
 import { batchScheduled } from './processes/batch-scheduling.ts';
@@ -355,7 +354,7 @@ async function runInForeground(command: RunCommand, env: Environment): Promise<n
   const configured = await withConfigFile(options, env);
   if (configured.notice !== undefined) {
     // An existing cluster goes on where it is. A new one would look as if the keys were lost.
-    if (!existsSync(join(options.dataDir, 'cluster'))) throw new CommandError(configured.notice);
+    if (memberFolders(options.dataDir).length === 0) throw new CommandError(configured.notice);
     notice(configured.notice);
   }
   // `withConfigFile` also turns TLS on if the data directory has certificates from an earlier

@@ -70,7 +70,7 @@ export function unservedDataWarning(dataDir: string, folder: string): string | u
   );
 }
 
-function memberFolders(dataDir: string): readonly string[] {
+export function memberFolders(dataDir: string): readonly string[] {
   try {
     return readdirSync(dataDir).filter(
       (name) =>

@@ -34,6 +34,7 @@ export { flagOf } from './config-table.ts';
 export { variableOf } from './config-table.ts';
 export {
   BEFORE_RECOVERY_PREFIX,
+  memberFolders,
   refuseStoreBeside,
   unservedDataWarning,
   RECOVERED_FOLDER,
