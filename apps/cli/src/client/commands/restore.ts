@@ -72,7 +72,7 @@ export const restore: ClientCommand = {
     for (const warning of state.warnings ?? []) warn(warning);
     if (hasRange(request) && foundNoKeys(state)) {
       throw new CommandError(
-        'Nothing was changed: neither the store nor that state of the backup has keys there. Check the prefix and the namespace, or choose an earlier state with --time.',
+        'No key was restored: neither the store nor that state of the backup has keys there. Check the prefix and the namespace, or choose an earlier state with --time.',
       );
     }
     if (session.output.isJson) return session.output.printJson(state);
