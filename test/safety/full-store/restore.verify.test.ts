@@ -31,10 +31,15 @@ function leaveFree(
 ): () => void {
   const volumes = isShared ? [''] : Array.from({ length: nodes }, (_, n) => `node-${n + 1}`);
   const paths = volumes.map((volume) => {
-    const { bavail, bsize } = statfsSync(join(dataDir, volume));
     const path = join(dataDir, volume, 'other-file');
     const freeBytes = megabytes * MB * (isShared ? nodes : 1);
-    appendFileSync(path, Buffer.alloc(Math.max(0, bavail * bsize - freeBytes)));
+    // The store writes meanwhile, so the space is measured again after each piece.
+    let excess = 0;
+    do {
+      appendFileSync(path, Buffer.alloc(Math.min(excess, 8 * MB)));
+      const { bavail, bsize } = statfsSync(join(dataDir, volume));
+      excess = bavail * bsize - freeBytes;
+    } while (excess > 0);
     return path;
   });
   return () => paths.forEach((path) => rmSync(path));
@@ -64,7 +69,10 @@ test.concurrent.each(SHAPES)(
     let free = leaveLittle();
     await eventually('the dry run is refused', async () => {
       leaveLittle();
-      return /NO_SPACE/.test((await store.run(...words, '--dry-run')).output);
+      // While writers are refused, any restore is. That ends when the logs have shrunk.
+      if ((await store.refusal()) !== '') return false;
+      const { output } = await store.run(...words, '--dry-run');
+      return /NO_SPACE/.test(output) && (await store.refusal()) === '';
     });
     leaveLittle();
     await eventually('writes are admitted', async () => (await store.refusal()) === '');
