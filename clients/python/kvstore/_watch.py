@@ -58,7 +58,7 @@ class Watch:
         self._path = f"/watch/{escape(self._bounds.pop('prefix', ''))}"
         # Everything up to it has been delivered.
         self._revision = from_revision
-        # The id of the store that the revision belongs to. Released gateways name none.
+        # The id of the store that the revision belongs to.
         self._store: Optional[str] = None
         self._events: deque[Event] = deque()
         self._connection: Optional[http.client.HTTPConnection] = None

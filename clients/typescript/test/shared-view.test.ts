@@ -102,15 +102,6 @@ test.each([
   expect(payloads).toMatchObject([sent]);
 });
 
-test('a paged view names the remedy if a gateway of 0.5.0 refuses its limit', async () => {
-  const message = 'limit must be between 1 and 1000: leave it out to watch all keys';
-  const { client } = scripted((sink) =>
-    sink.error([{ message, extensions: { code: 'INVALID_ARGUMENT' } }]),
-  );
-  const feed = sharedView(client, { query: documentWith('current: true limit: 1000') }).paged();
-  expect((await loaded(feed)).error?.message).toContain('needs gateways of 0.6.0');
-});
-
 test('a generated document is sent as its text, and gives typed rows', async () => {
   const text = `subscription Feed($from: BigInt, $eq: [String!]! = ["a\\"\\n😀"] @a) @b {
     feed: watch(current: true, fromRevision: $from, eq: $eq, c: { d: [1, -1.5, null, E, {}], f: [] }) {

@@ -128,14 +128,4 @@ export function testSequences(store: Store): void {
     await expect(read).rejects.toThrow('not both');
     expect(await kv.count()).toBe(0);
   });
-
-  test('a gateway of 0.5.0 gets the puts one by one, after one refusal', async () => {
-    const { kv, counts } = connect(async (_count, url, request) => {
-      const body = (request.body as string).replace('in_order', 'unknown');
-      const refusal = await fetch(url, { ...request, body });
-      return new Response((await refusal.text()).replace('unknown', 'in_order'), refusal);
-    });
-    for (const from of [0, 10]) await Promise.all(upTo(10).map((n) => kv.put('k', from + n)));
-    expect([await valuesOf(kv, 'k'), counts.sequences]).toEqual([upTo(20), 1]);
-  });
 }

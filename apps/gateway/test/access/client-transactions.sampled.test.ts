@@ -3,7 +3,7 @@
  * as a function, and in an equal folder as a request.
  */
 import 'reflect-metadata';
-import { type Entry, type Fetch, KvClient, KvError, type PutOptions } from '@kvstore/client';
+import { type Entry, KvClient, KvError, type PutOptions } from '@kvstore/client';
 import { amount, Dice } from '@kvstore/testing';
 import { PeopleHarness } from '../../test-support/people-harness.ts';
 
@@ -41,16 +41,6 @@ async function startStore(): Promise<void> {
 
 beforeEach(startStore);
 afterEach(() => store.close());
-
-/** The gateway refuses the field `snapshot` as one of 0.5.0 does. */
-const withoutSnapshots: Fetch = async (url, request) => {
-  const { body } = request;
-  if (typeof body !== 'string' || !body.includes('"snapshot":')) return fetch(url, request);
-  const refusal = await fetch(url, { ...request, body: body.replace('snapshot', 'unknown') });
-  return new Response((await refusal.text()).replace('unknown', 'snapshot'), refusal);
-};
-
-const GATEWAYS = { 'this release': {}, 'an earlier release': { fetch: withoutSnapshots } };
 
 /** Makes keys with a time to live of 2 s expire behind a backlog, so that they are not yet removed. */
 async function expireWithoutRemoval(keys = 1_000): Promise<void> {
@@ -171,9 +161,9 @@ async function preparedFolders(dice: Dice) {
   return prepared;
 }
 
-describe.each(Object.entries(GATEWAYS))('with a gateway of %s', (_release, options) => {
+describe('a transaction as a function', () => {
   const connect = (token?: string) =>
-    new KvClient(store.address, { ...options, ...(token && { token }), timeout: '30s' });
+    new KvClient(store.address, { ...(token && { token }), timeout: '30s' });
 
   test.each(SEEDS)(
     'programs that write read the same, and leave the same keys (seed %d)',
@@ -223,9 +213,7 @@ describe.each(Object.entries(GATEWAYS))('with a gateway of %s', (_release, optio
     const ttl = { ttl: '2s' } as const;
     await admin.atomic().set('public/a', 1, ttl).set('public/b', 1, ttl).commit();
     expect(await readBoth(() => undefined)).toEqual([1, 1]);
-    // Without the log time, the client cannot tell when `b` has expired, and reads both again.
-    const whileExpiring = 'fetch' in options ? [undefined, undefined] : [1, 1];
-    expect(await readBoth(expireWithoutRemoval)).toEqual(whileExpiring);
+    expect(await readBoth(expireWithoutRemoval)).toEqual([1, 1]);
     expect(await readBoth(() => undefined)).toEqual([undefined, undefined]);
   });
 });

@@ -9,7 +9,6 @@
  */
 import type { Credentials } from '../http/credentials.ts';
 import { buildHttpCall } from '../http/operation-call.ts';
-import { lacksField } from '../model/earlier-release.ts';
 import { isStoreFull, KvError } from '../model/errors.ts';
 import type { CallOptions } from '../model/options.ts';
 import { nowMs } from '../runtime/clock.ts';
@@ -27,10 +26,6 @@ interface ItemResult extends JsonResult {
 const LENGTH_MIN = 3;
 /** Each write takes a round trip in the cluster, and a retry must repeat them within its timeout. */
 const LENGTH_MAX = 100;
-const EARLIER_GATEWAY_MS = 60_000;
-
-/** Until when a connection that has reached a gateway of 0.5.0 or earlier sends no sequences. */
-const pausedUntilMs = new WeakMap<Pipeline, number>();
 
 export class SequencedWrite implements MergeableWrite {
   readonly scope = 'sequence';
@@ -57,7 +52,6 @@ export class SequencedWrite implements MergeableWrite {
     if (waiting.length < Math.max(activeRuns, LENGTH_MIN)) return 1;
     // While the store does not answer, only one write should risk an unknown outcome.
     if (this.#pipeline.transport.lastProgressAt < this.#calledAtMs) return 1;
-    if (nowMs() < (pausedUntilMs.get(this.#pipeline) ?? 0)) return 1;
     let bytes = 0;
     const end = waiting.findIndex((write, i) => {
       bytes += WRITE_BATCH_KIND.estimateBytes(write.#item);
@@ -104,8 +98,6 @@ export class SequencedWrite implements MergeableWrite {
       if (isStoreFull(thrown) && nextDelete !== -1) rest.length = nextDelete;
       if (thrown.retryable || thrown.code === 'COMMIT_UNKNOWN')
         return [...applied, ...rest.map(() => copyOfError(thrown))];
-      if (lacksField(thrown, 'in_order') || lacksField(thrown, 'delete'))
-        pausedUntilMs.set(this.#pipeline, nowMs() + EARLIER_GATEWAY_MS);
       // If the first write is refused, the others are likely to be refused too.
       for (const write of applied.length === 0 ? rest : rest.slice(0, 1)) write.#goesAlone = true;
       return applied;

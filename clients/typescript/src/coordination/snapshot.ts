@@ -10,7 +10,6 @@ import { entryOrError, type JsonResult } from '../calls/single-keys.ts';
 import type { ReplyOf } from '../http/operation-call.ts';
 import type { Check } from '../keys/atomic.ts';
 import { describeValue } from '../model/checks.ts';
-import { lacksField } from '../model/earlier-release.ts';
 import { Entry } from '../model/entry.ts';
 import { KvError } from '../model/errors.ts';
 import type { CallOptions } from '../model/options.ts';
@@ -23,25 +22,17 @@ type Found = ReadonlyMap<string, Entry | undefined>;
 interface CurrentRead {
   readonly found: Found;
   readonly revision: number;
-  /** Undefined with a gateway of 0.5.0 or earlier. */
-  readonly logTimeMs: number | undefined;
+  readonly logTimeMs: number;
 }
 
 const BATCH_KEYS_MAX = 1_000;
 const NOTHING: Found = new Map();
-
-/** The clients that have reached a gateway without the fields `snapshot` and `revision`. */
-const withEarlierGateway = new WeakSet<HostClient>();
 
 export class Snapshot {
   /** 0 until the first read is answered. */
   revision = 0;
   /** The error of a read that may succeed with a new snapshot. */
   interruption: KvError | undefined;
-  /** A log time that is known to have passed, for the next snapshot of this transaction. */
-  passedTimeMs: number;
-  /** A log time that had passed before the first read. */
-  readonly #logTimeMsMin: number;
   readonly #kv: HostClient;
   readonly #options: CallOptions;
   /** The client's writes from before the transaction, which the snapshot may lack. */
@@ -51,14 +42,7 @@ export class Snapshot {
   /** The reads of this turn. */
   #batch: { readonly keys: string[]; readonly found: Promise<Found> } | undefined;
 
-  constructor(
-    kv: HostClient,
-    options: CallOptions,
-    earlierWrites: UnfinishedWrites | undefined,
-    passedTimeMs: number,
-  ) {
-    this.passedTimeMs = passedTimeMs;
-    this.#logTimeMsMin = passedTimeMs;
+  constructor(kv: HostClient, options: CallOptions, earlierWrites: UnfinishedWrites | undefined) {
     this.#kv = kv;
     this.#options = options;
     this.#earlierWrites = earlierWrites;
@@ -114,10 +98,7 @@ export class Snapshot {
     const isComplete = batch.has(key) && batch.get(key)?.hasValue !== false;
     const entry = isComplete ? batch.get(key) : await this.#readAt(key, first.revision);
     if (entry?.expiresAt === undefined || isOfFirst) return entry;
-    const expiresAtMs = entry.expiresAt.getTime();
-    if (expiresAtMs <= (first.logTimeMs ?? this.#logTimeMsMin)) return undefined;
-    if (first.logTimeMs === undefined) await this.#confirmUnexpired(entry, expiresAtMs);
-    return entry;
+    return entry.expiresAt.getTime() <= first.logTimeMs ? undefined : entry;
   }
 
   #joinBatch(key: string): Promise<Found> {
@@ -140,32 +121,16 @@ export class Snapshot {
   }
 
   async #readManyAt(keys: readonly string[], revision: number): Promise<Found> {
-    if (keys.length < 2 || withEarlierGateway.has(this.#kv)) return NOTHING;
+    if (keys.length < 2) return NOTHING;
     try {
       return foundIn(await this.#kv.call('BatchGet', { keys, revision }, this.#options), keys);
     } catch (thrown) {
       if (!KvError.is(thrown, 'INVALID_ARGUMENT')) throw thrown;
-      if (lacksField(thrown, 'revision')) withEarlierGateway.add(this.#kv);
       // The values may be too large for one answer.
       const halves = [keys.slice(0, keys.length >> 1), keys.slice(keys.length >> 1)];
       const parts = await Promise.all(halves.map((half) => this.#readManyAt(half, revision)));
       return new Map(parts.flatMap((part) => [...part]));
     }
-  }
-
-  /**
-   * Without the log time, only a key that still exists is known not to have expired by then.
-   * Otherwise the transaction needs a new snapshot.
-   */
-  async #confirmUnexpired(entry: Entry, expiresAtMs: number): Promise<void> {
-    const current = await this.#readCurrent([entry.key]);
-    if (current.found.get(entry.key)?.createRevision === entry.createRevision) return;
-    // A key that is gone but not removed has expired. The next run need not wait for its removal.
-    const stored = await this.#readAt(entry.key, current.revision);
-    if (stored?.revision === entry.revision)
-      this.passedTimeMs = Math.max(this.passedTimeMs, expiresAtMs);
-    this.interruption = removedKeyError(entry.key);
-    throw this.interruption;
   }
 
   async #readAt(key: string, revision: number): Promise<Entry | undefined> {
@@ -186,7 +151,7 @@ export class Snapshot {
     const { revision = 0, log_time: logTime } = reply;
     const entry = entryOrError(reply.results?.[0] as JsonResult);
     if (entry === undefined || entry instanceof Entry) {
-      const logTimeMs = logTime ? Date.parse(logTime) : undefined;
+      const logTimeMs = logTime ? Date.parse(logTime) : 0;
       return { found: foundIn(reply, keys), revision, logTimeMs };
     }
     if (entry.retryable || entry.code === 'REVISION_COMPACTED') this.interruption = entry;
@@ -194,15 +159,12 @@ export class Snapshot {
   }
 
   async #batchGet(keys: readonly string[]): Promise<ReplyOf<'BatchGet'>> {
-    const firstKey = keys.slice(0, 1);
-    if (withEarlierGateway.has(this.#kv))
-      return this.#kv.call('BatchGet', { keys: firstKey }, this.#options);
     try {
       return await this.#kv.call('BatchGet', { keys, snapshot: true }, this.#options);
     } catch (thrown) {
-      if (lacksField(thrown, 'snapshot')) withEarlierGateway.add(this.#kv);
-      else if (keys.length === 1 || !KvError.is(thrown, 'INVALID_ARGUMENT')) throw thrown;
-      return this.#batchGet(firstKey);
+      if (keys.length === 1 || !KvError.is(thrown, 'INVALID_ARGUMENT')) throw thrown;
+      // The values may be too large for one answer.
+      return this.#batchGet(keys.slice(0, 1));
     }
   }
 }
@@ -215,14 +177,6 @@ function foundIn({ results = [] }: ReplyOf<'BatchGet'>, keys: readonly string[])
     if (!(entry instanceof KvError)) found.set(keys[i] as string, entry);
   }
   return found;
-}
-
-function removedKeyError(key: string): KvError {
-  return new KvError(
-    'CONDITION_FAILED',
-    `nothing was changed: ${describeValue(key)} has expired or was deleted while the transaction was reading. Try again`,
-    { retryable: true, problem: { reason: 'mismatch' } },
-  );
 }
 
 function unfinishedWriteError(key: string): KvError {

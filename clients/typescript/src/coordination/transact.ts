@@ -56,7 +56,6 @@ class TransactCall<Result> {
   readonly #backoff = new ConflictBackoff();
   #deadlineMs: number;
   #earlierWrites: UnfinishedWrites | undefined;
-  #passedTimeMs = 0;
   #runs = 0;
 
   constructor(host: Host, work: Work<Result>, options: CallOptions, job?: CompletedJob) {
@@ -87,7 +86,7 @@ class TransactCall<Result> {
     this.#options.signal?.throwIfAborted();
     this.#runs++;
     const { kv } = this.#host;
-    const snapshot = new Snapshot(kv, this.#options, this.#earlierWrites, this.#passedTimeMs);
+    const snapshot = new Snapshot(kv, this.#options, this.#earlierWrites);
     const tx = new BufferedTransaction(kv, snapshot);
     const work = this.#work;
     let hasWorkReturned = false;
@@ -100,7 +99,6 @@ class TransactCall<Result> {
       return await this.#commit(again?.tx ?? tx, snapshot, again ? again.result : result);
     } catch (thrown) {
       tx.end();
-      this.#passedTimeMs = snapshot.passedTimeMs;
       if (snapshot.interruption) return { kind: 'interrupted', error: snapshot.interruption };
       if (this.#job && !hasWorkReturned && !(await hasFailedRead(snapshot)))
         this.#job.onWorkFailed();

@@ -1,8 +1,6 @@
 /** Classifies the errors of graphql-ws and graphql-sse: a list of GraphQL errors, a close event, or an `Error`. */
 
 interface GraphqlError {
-  readonly locations?: unknown;
-  readonly path?: unknown;
   readonly extensions?: { readonly code?: string; readonly retryable?: boolean };
 }
 
@@ -20,7 +18,6 @@ const FINAL_CLOSE_CODES: readonly unknown[] = [
   1009, 4004, 4400, 4401, 4403, 4406, 4409, 4421, 4429,
 ];
 const TRANSIENT_STATUSES = [408, 429];
-const NOT_UNDERSTOOD_STATUSES = [400, 406];
 
 /** Whether the same subscription may succeed later. */
 export function isInterruption(error: unknown): boolean {
@@ -32,21 +29,6 @@ export function isInterruption(error: unknown): boolean {
 
 export function isUnauthenticated(error: unknown): boolean {
   return Array.isArray(error) && extensionsOf(error)?.code === 'UNAUTHENTICATED';
-}
-
-/**
- * Whether the gateway is too old for the request: it rejects part of the GraphQL document, or does
- * not support subscriptions over server-sent events.
- */
-export function isNotUnderstood(error: unknown): boolean {
-  if (Array.isArray(error)) {
-    // An error with `locations` but no `path` comes from parsing or validation, not from execution.
-    return (error as GraphqlError[]).some(
-      ({ locations, path }) => locations !== undefined && path === undefined,
-    );
-  }
-  const { response } = (error ?? {}) as TransportError;
-  return response !== undefined && NOT_UNDERSTOOD_STATUSES.includes(response.status);
 }
 
 /** A close event becomes an `Error`, because urql and most logs show only a message. */

@@ -9,12 +9,7 @@
 import { KvError } from '../../model/errors.ts';
 import { Backoff, withJitter } from '../../runtime/backoff.ts';
 import { clearTimeout, setTimeout } from '../../runtime/clock.ts';
-import {
-  isInterruption,
-  isNotUnderstood,
-  isUnauthenticated,
-  withMessage,
-} from './interruptions.ts';
+import { isInterruption, isUnauthenticated, withMessage } from './interruptions.ts';
 
 export interface Payload {
   readonly query: string;
@@ -82,7 +77,6 @@ export class ResumingSubscription {
   /** The number of the current attempt. Incrementing it disables the callbacks of that attempt. */
   #attemptNumber = 0;
   #attemptHasResults = false;
-  #hasEverHadResults = false;
   #isOver = false;
   #unsubscribe: (() => void) | undefined;
   #idleOrRetryTimer: ReturnType<typeof setTimeout> | undefined;
@@ -141,7 +135,6 @@ export class ResumingSubscription {
     const { store } = (result.extensions ?? {}) as { readonly store?: string };
     if (store !== undefined) this.#extensions['store'] = store;
     this.#attemptHasResults = true;
-    this.#hasEverHadResults = true;
     this.#backoff.reset();
     this.#resetIdleTimer();
     try {
@@ -158,10 +151,7 @@ export class ResumingSubscription {
     // This attempt has had results, so its credentials were valid and have since expired. The
     // caller may have renewed them, but only a new connection sends the new credentials.
     const haveCredentialsExpired = this.#attemptHasResults && isUnauthenticated(error);
-    // An earlier attempt succeeded, so the request is valid. A gateway that does not understand it
-    // runs an older version, and a new connection may reach another gateway.
-    const isOlderGateway = this.#hasEverHadResults && isNotUnderstood(error);
-    if (haveCredentialsExpired || isOlderGateway) {
+    if (haveCredentialsExpired) {
       this.#dropConnectionAndRetry(error);
       return true;
     }

@@ -40,7 +40,6 @@ export function outlastingRebuilds<Item>(
   };
 }
 
-/** Reads `state` and not `reason`, which gateways up to 0.5.0 lack. */
 function isRebuild(error: unknown): boolean {
   const state = KvError.is(error, 'CONDITION_FAILED') && error.details['state'];
   return state === 'removed' || state === 'building';

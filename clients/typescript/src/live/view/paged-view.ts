@@ -2,7 +2,7 @@
  * One component's handle to a view that can grow. It wraps a view of its own, whose source is a
  * `Pager`. That code is loaded at first use, so a page without a paged view never fetches it.
  */
-import { checkFunction, invalid, rule } from '../../model/checks.ts';
+import { checkFunction, rule } from '../../model/checks.ts';
 import { inCurrentContext } from '../../runtime/async-context.ts';
 import { deferred } from '../../runtime/deferred.ts';
 import { canonicalText } from './canonical-text.ts';
@@ -26,7 +26,6 @@ const PARTS = {
   compareEntries,
   deferred,
   inCurrentContext,
-  invalid,
   outlastingRebuilds,
 };
 

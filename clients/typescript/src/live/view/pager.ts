@@ -11,7 +11,6 @@
  *   3. Revisions never decrease: a watch starts at the store's latest revision, and its predecessor
  *      is ignored from then on.
  */
-import type { invalid } from '../../model/checks.ts';
 import type { inCurrentContext } from '../../runtime/async-context.ts';
 import type { deferred } from '../../runtime/deferred.ts';
 import type { canonicalText } from './canonical-text.ts';
@@ -28,7 +27,6 @@ export interface PagerParts {
   readonly compareEntries: typeof compareEntries;
   readonly deferred: typeof deferred;
   readonly inCurrentContext: typeof inCurrentContext;
-  readonly invalid: typeof invalid;
   readonly outlastingRebuilds: typeof outlastingRebuilds;
 }
 
@@ -42,13 +40,11 @@ export interface Growth {
 }
 
 const ENTRIES_MAX = 5_000;
-/** The highest limit that gateways up to 0.5.0 accept. */
-const EARLIER_LIMIT_MAX = 1_000;
 /**
  * Doubling keeps the sum of all snapshots proportional to the last one. Readers of one query have
  * few different limits, so a gateway shares their windows.
  */
-const LIMITS = [16, 32, 64, 128, 256, 512, EARLIER_LIMIT_MAX, 2_000, 4_000];
+const LIMITS = [16, 32, 64, 128, 256, 512, 1_000, 2_000, 4_000];
 
 export class Pager<Item> {
   readonly #parts: PagerParts;
@@ -136,7 +132,7 @@ export class Pager<Item> {
           // The former watch may still have counted toward the caller's limit of watches.
           const mayRepeat = former !== undefined && !isRepeat && isRateLimited(error);
           if (mayRepeat) openWatch(/* isRepeat */ true);
-          else ended.reject(this.#explained(error, limit));
+          else ended.reject(error);
         });
       // Only now, because the client closes a socket that has no watch.
       former?.abort();
@@ -212,13 +208,6 @@ export class Pager<Item> {
   #show(state: ViewState<Item>, growth: Growth): void {
     this.#shown = { state, growth };
     this.#publish(state, growth);
-  }
-
-  #explained(error: unknown, limit: number): unknown {
-    const isRefusedLimit = String(error).includes(`1 and ${EARLIER_LIMIT_MAX}:`);
-    if (!isRefusedLimit || limit <= EARLIER_LIMIT_MAX) return error;
-    const message = `a paged view of ${EARLIER_LIMIT_MAX} entries or more needs gateways of 0.6.0 or later: upgrade them`;
-    return this.#parts.invalid(message, error);
   }
 }
 

@@ -33,7 +33,6 @@ export const LIVE_QUERY_RULES: Rules = {
 export function liveQueryFields(options: LiveQueryOptions): object | undefined {
   const { limit, reverse = false } = options;
   const index = indexFields(options);
-  // Older gateways refuse both fields, so they are sent only if they have an effect.
   if (limit === undefined && !reverse) return index;
   return { ...index, limit, reverse };
 }
