@@ -22,7 +22,7 @@ type Watcher struct {
 	events chan Event
 	ready  chan struct{}
 	err    error
-	// store is the id of the store that the revisions belong to. Released gateways name none.
+	// store is the id of the store that the revisions belong to.
 	store string
 	// delivered counts the changes of an unfinished message, which the next stream sends again.
 	delivered int
@@ -114,6 +114,10 @@ func (w *Watcher) follow(
 				if err := complete(ctx, client, &event.Entry, *change.OmittedBytes); err != nil {
 					return err
 				}
+			}
+			// If both cases are ready, select picks either.
+			if err := ctx.Err(); err != nil {
+				return err
 			}
 			select {
 			case w.events <- event:

@@ -74,5 +74,5 @@ export type { View } from './live/view/view.ts';
 export type { ViewOptions } from './live/view/watch-view.ts';
 export type { PutEvent, RemovalEvent, WatchBatch, WatchEvent } from './live/watch/events.ts';
 export { Watch } from './live/watch/watch.ts';
-export type { WatchOptions } from './live/watch/watch.ts';
+export type { WatchOptions } from './live/watch/watch-options.ts';
 export type { Written } from './model/written.ts';

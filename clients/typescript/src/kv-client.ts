@@ -32,7 +32,8 @@ import { deleteKey, deleteRange, expire, increment, put, putStream } from './key
 import { openView, openWatch, viewScopeOf } from './live/live-data.ts';
 import type { View } from './live/view/view.ts';
 import type { ViewOptions } from './live/view/watch-view.ts';
-import type { Watch, WatchOptions } from './live/watch/watch.ts';
+import type { WatchOptions } from './live/watch/watch-options.ts';
+import type { Watch } from './live/watch/watch.ts';
 import type { WatchedKeys } from './live/watch/watched-keys.ts';
 import { checkName, checkOptions, invalid, type Rules } from './model/checks.ts';
 import type { Duration } from './model/duration.ts';
@@ -361,7 +362,7 @@ export class KvClient implements AsyncDisposable {
 
   /**
    * Delivers each change once and in order, even across interruptions:
-   * `for await (const event of kv.watch('users/'))`.
+   * `for await (const event of kv.watch('users/'))`. Its `batches()` delivers whole revisions.
    */
   watch<Value = unknown>(range: WatchedKeys = '', options: WatchOptions = {}): Watch<Value> {
     return openWatch(

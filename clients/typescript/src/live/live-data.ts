@@ -6,7 +6,8 @@ import { pagesOf } from '../queries/listing.ts';
 import type { View } from './view/view.ts';
 import { type ViewOptions, type ViewScope, watchView } from './view/watch-view.ts';
 import type { Subscriber } from './watch/subscriber.ts';
-import { Watch, type WatchOptions } from './watch/watch.ts';
+import type { WatchOptions } from './watch/watch-options.ts';
+import { Watch } from './watch/watch.ts';
 import { selectorOf, type WatchedKeys } from './watch/watched-keys.ts';
 
 /** What watches need of their connection. Its identity is the scope of shared views. */

@@ -26,6 +26,7 @@ export const CALM_TIMEOUT_MS = 30_000;
 /** Runs a function in the async context from which the client's token function takes the person. */
 type AsPerson = <Result>(run: () => Result) => Result;
 
+const BATCHES_PER_WATCH = 25;
 const WHOLE = { first: true, last: true };
 
 export type ViewReply = WatchReply & { readonly hasGrown?: boolean };
@@ -73,14 +74,28 @@ export class ClientWire implements Wire {
     return this.kv.close();
   }
 
+  /** Reads `batches()`, and now and then continues with a new watch from the revision of a batch. */
   async *#changes(request: WatchRequest, signal: AbortSignal) {
-    const { prefix, previous, current, from_revision: fromRevision = 0 } = request;
-    const options = { ...liveQueryOf(request), previous, current, fromRevision, signal };
-    const batches = this.#asPerson(() => this.kv.watch(prefix, options)).batches();
-    for (;;) {
+    const { prefix, previous, current, from_revision: start = 0 } = request;
+    const options = { ...liveQueryOf(request), previous, current, signal };
+    const open = (fromRevision: number) =>
+      this.#asPerson(() => this.kv.watch(prefix, { ...options, fromRevision }));
+    let watch = open(start);
+    let batches = watch.batches();
+    for (let count = 1; ; count++) {
       const { done, value } = await this.#asPerson(() => batches.next());
       if (done) return;
-      yield { revision: value.revision, events: value.events.map(wireEventOf) };
+      const { revision, events, reset } = value;
+      if (!reset && events.some((event) => event.revision !== revision))
+        throw new Error(`the batch of revision ${revision} has events of another one`);
+      yield { revision, events: events.map(wireEventOf) };
+      if (count % BATCHES_PER_WATCH !== 0) continue;
+      const successor = open(revision);
+      // A new watch may be refused where an open one goes on, as at the limit of watches.
+      if ((await successor.ready.catch(() => undefined)) === undefined) continue;
+      watch.close();
+      watch = successor;
+      batches = watch.batches();
     }
   }
 

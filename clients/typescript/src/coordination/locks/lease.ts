@@ -196,13 +196,10 @@ export class Lease implements AsyncDisposable {
     // True while a gateway is serving the subscription, and so renewing the lease.
     let isGatewayRenewing = false;
     this.#scheduleExpiry();
-    // With `lease_only`, the subscription is a watch without keys, so the fields and callbacks for
-    // changes are unused.
+    // With `lease_only`, the subscription is a watch without keys, so the callbacks for changes are
+    // unused.
     const id = subscriber.add({
-      selector: { lease: this.id, lease_only: true },
-      namespace,
-      includesPrevious: false,
-      fromRevision: undefined,
+      request: () => ({ namespace, lease: this.id, lease_only: true }),
       storeId: undefined,
       hasBegun: false,
       onSubscribed: () => {

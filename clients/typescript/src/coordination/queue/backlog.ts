@@ -7,7 +7,7 @@
  * A job's data travels about once: a page has only keys, and a record is read just before its claim.
  * Only a worker that is alone with a backlog lists the records, because it will claim them all.
  */
-import type { Watch } from '../../live/watch/watch.ts';
+import { mergedBatches, type Watch } from '../../live/watch/watch.ts';
 import { intervalOf, isWithin } from '../../model/range.ts';
 import { nowMs, wallClockMs } from '../../runtime/clock.ts';
 import { EarlyJobs } from './early-jobs.ts';
@@ -201,7 +201,7 @@ export class Backlog {
   async #follow(watch: Watch): Promise<void> {
     const page = intervalOf(this.#last === undefined ? {} : { end: `${this.#last.key}\0` });
     const jobsMax = this.#jobs.length + WATCHED_JOBS_MAX;
-    for await (const { events } of watch.batches()) {
+    for await (const { events } of mergedBatches(watch)) {
       if (this.#watch !== watch) return;
       const timeMs = wallClockMs();
       const lastEvents = [...new Map(events.map((event) => [event.key, event])).values()];

@@ -1,4 +1,5 @@
 /** Follows the locks of a queue's workers, to learn when one has died. */
+import { mergedBatches } from '../../live/watch/watch.ts';
 import { deferred } from '../../runtime/deferred.ts';
 import { rethrow } from '../../runtime/rethrow.ts';
 import type { HostClient } from '../host.ts';
@@ -47,7 +48,7 @@ export class Roster {
       this.#workers.clear();
       try {
         const watch = kv.watch(prefix, { current: true, signal });
-        for await (const { events } of watch.batches()) {
+        for await (const { events } of mergedBatches(watch)) {
           const isSnapshot = this.#workers.size === 0;
           for (const { type, key } of events) this.#workers[type === 'put' ? 'add' : 'delete'](key);
           listener.onChange(isSnapshot || events.some(({ type }) => type !== 'put'));

@@ -8,7 +8,8 @@ import { KvError } from '../../model/errors.ts';
 import { checkedEq } from '../../queries/match.ts';
 import type { PutEvent } from '../watch/events.ts';
 import { LIVE_QUERY_RULES, type LiveQueryOptions } from '../watch/live-query.ts';
-import { Watch, type WatchOptions } from '../watch/watch.ts';
+import type { WatchOptions } from '../watch/watch-options.ts';
+import { mergedBatches, Watch } from '../watch/watch.ts';
 import type { WatchedKeys } from '../watch/watched-keys.ts';
 import { sortEntries } from './entry-order.ts';
 import type { ViewSource } from './source.ts';
@@ -62,7 +63,7 @@ function watchSource<Value>(
       if (!isConnected || !awaitsSnapshot) setConnected(isConnected);
     };
     Watch.onConnection(watch, onConnection, { skipsHistory });
-    for await (const { revision, events } of watch.batches()) {
+    for await (const { revision, events } of mergedBatches(watch)) {
       for (const event of events) {
         if (event.type === 'put') byKey.set(event.key, event);
         else byKey.delete(event.key);

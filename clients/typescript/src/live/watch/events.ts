@@ -28,10 +28,15 @@ export interface RemovalEvent<Value = unknown> {
 
 export type WatchEvent<Value = unknown> = PutEvent<Value> | RemovalEvent<Value>;
 
-/** The events that lead from one state of the store to a later one. */
+/** The events of one revision, or of one snapshot. They lead from one state of the store to a later one. */
 export interface WatchBatch<Value = unknown> {
-  /** The revision of the later state. */
+  /**
+   * The revision of the later state. Save it together with what you make of the events. A watch with
+   * it as `fromRevision` begins with the next batch.
+   */
   readonly revision: number;
+  /** Set if the events have all existing entries. Drop the keys that you have before you apply them. */
+  readonly reset?: true;
   readonly events: readonly WatchEvent<Value>[];
 }
 
@@ -40,6 +45,14 @@ export interface JsonEvent extends JsonEntry {
   readonly previous?: JsonEntry;
   readonly order?: string;
   readonly left?: boolean;
+}
+
+/** The approximate memory of the keys and values. */
+export function bytesOf(events: readonly Omit<JsonEvent, 'type'>[]): number {
+  let bytes = 0;
+  for (const { key, value = '', previous } of events)
+    bytes += key.length + value.length + (previous?.value?.length ?? 0);
+  return bytes;
 }
 
 export function eventOf(json: JsonEvent, revision: number): WatchEvent {

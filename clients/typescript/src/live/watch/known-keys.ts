@@ -16,7 +16,7 @@ export class KnownKeys {
   /** The last seen state of each key: its revision, plus its position in the index if an index is watched. */
   readonly #states = new Map<string, number | string>();
   /** The known keys that have not appeared in the current snapshot yet. Undefined between snapshots. */
-  #unseen: Set<string> | undefined = new Set();
+  #unseen: Set<string> | undefined;
   #matchesReader = false;
   /** The revision of the snapshot that was not delivered. */
   #learnedAt = Infinity;
@@ -24,11 +24,6 @@ export class KnownKeys {
   /** False if the reader may have other keys, so that the differences would not be enough. */
   get matchesReader(): boolean {
     return this.#matchesReader;
-  }
-
-  /** True until the first snapshot has ended or the watch has resumed, and during later snapshots. */
-  get isSnapshotPending(): boolean {
-    return this.#unseen !== undefined;
   }
 
   recordChange(event: JsonEvent): void {
@@ -45,7 +40,6 @@ export class KnownKeys {
 
   /** Records that the store is sending changes, and has sent all up to `revision`. */
   advanceTo(revision: number): void {
-    this.#unseen = undefined;
     if (revision >= this.#learnedAt) this.#matchesReader = true;
   }
 

@@ -13,13 +13,14 @@ import type { Subscription } from './subscription.ts';
 
 /** What a listing needs of its watch. */
 export interface ListingWatch {
+  /** Its request has no revision while the watch takes a snapshot. */
   readonly subscription: Subscription;
   readonly list: (extraMs: number) => AsyncIterable<JsonPage>;
   readonly isDone: () => boolean;
   readonly subscribe: (probe: Subscription) => void;
   readonly onStart: (isOtherStore: boolean) => void;
-  /** Returns a promise if the next page must wait. */
-  readonly onPage: (page: JsonPage, isFirst: boolean) => Promise<void> | undefined;
+  readonly onPage: (page: JsonPage, isFirst: boolean) => void;
+  readonly waitForRoom: (revision: number) => Promise<void>;
   readonly onEnd: (revision: number) => void;
   readonly onFailure: (error: unknown) => void;
 }
@@ -45,8 +46,7 @@ export class SnapshotListing {
     let isListing = false;
     const probe: Subscription = {
       ...subscription,
-      includesPrevious: false,
-      fromRevision: undefined,
+      request: () => ({ ...subscription.request(), previous: false }),
       storeId: undefined,
       onSubscribed: () => {
         // The socket calls `onSubscribed` again after each reconnect, but the listing must start
@@ -72,13 +72,19 @@ export class SnapshotListing {
   }
 
   async #list(): Promise<void> {
-    const { list, isDone, onPage, onEnd, onFailure } = this.#watch;
-    let revision: number | undefined;
+    const { list, isDone, onPage, waitForRoom, onEnd, onFailure } = this.#watch;
+    let isFirst = true;
     try {
       for await (const page of list(this.#extraTimeoutMs)) {
-        const room = onPage(page, revision === undefined);
-        ({ revision } = page);
-        if (room !== undefined && !isDone()) await room;
+        if (isDone()) return;
+        onPage(page, isFirst);
+        isFirst = false;
+        if (page.nextCursor === undefined) {
+          // In the same step, so that a reader has the new position with the last entry.
+          this.#extraTimeoutMs = 0;
+          return onEnd(page.revision);
+        }
+        await waitForRoom(page.revision);
         if (isDone()) return;
       }
     } catch (thrown) {
@@ -86,8 +92,6 @@ export class SnapshotListing {
         KvError.is(thrown) && (thrown.retryable || thrown.code === 'REVISION_COMPACTED');
       return isTransient ? this.#beginAgain() : onFailure(thrown);
     }
-    this.#extraTimeoutMs = 0;
-    onEnd(revision ?? 0);
   }
 
   async #beginAgain(): Promise<void> {

@@ -1,6 +1,6 @@
 /**
  * Keeps the subscriptions of one caller on a socket with that caller's login. After an interruption
- * they resume from the last revision that they received: nothing is lost or delivered twice.
+ * they are sent again, each from its own position.
  *
  * A subscriber without subscriptions is idle. Otherwise it is connecting, which includes reading
  * the token, or it is on a socket, or it pauses before it connects again.

@@ -8,16 +8,9 @@ export interface SnapshotPageFlags {
 }
 
 export interface Subscription {
-  /** The fields of the request that say what is watched. */
-  readonly selector: object;
-  readonly namespace: string;
-  /** Whether events include the key's previous entry. */
-  readonly includesPrevious: boolean;
-  /** Changes after this revision are delivered. If undefined, the watch starts from now. */
-  fromRevision: number | undefined;
-  /** If true, `fromRevision` is not sent, so the store begins each attempt with a snapshot. */
-  skipsHistory?: boolean;
-  /** The id of the store that `fromRevision` belongs to. Older gateways do not report one. */
+  /** Returns the fields of the request. It is called for each attempt, which may resume elsewhere. */
+  request(): object;
+  /** The id of the store that has first accepted the subscription. */
   storeId: string | undefined;
   /** True once a gateway has accepted the watch. */
   hasBegun: boolean;

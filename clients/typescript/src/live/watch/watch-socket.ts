@@ -186,16 +186,12 @@ export class WatchSocket {
   }
 
   #sendSubscription(id: number, subscription: Subscription): void {
-    const { selector, namespace, includesPrevious, fromRevision, skipsHistory } = subscription;
     this.#send({
       op: 'subscribe',
       id,
-      ...selector,
-      namespace,
-      previous: includesPrevious,
+      ...subscription.request(),
       progress_ms: PROGRESS_MS,
       consistency: this.#options.transport.settings.consistency,
-      ...(fromRevision !== undefined && !skipsHistory && { from_revision: fromRevision }),
     });
   }
 
@@ -252,14 +248,11 @@ export class WatchSocket {
       subscription.storeId = store;
     }
     if (op === 'subscribed') {
-      subscription.fromRevision = revision;
       subscription.hasBegun = true;
       subscription.onSubscribed(revision);
     } else if (op === 'progress') {
-      subscription.fromRevision = revision;
       subscription.onProgress(revision);
     } else if (op === 'change') {
-      subscription.fromRevision = revision;
       subscription.onChange(revision, events, snapshot);
     } else if (op === 'compacted') {
       const cause = limit === undefined ? `history begins at revision ${oldest}` : detail;
