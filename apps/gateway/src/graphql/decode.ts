@@ -10,7 +10,7 @@
  *
  * An invalid request causes a `FailureException`, which says what to send instead.
  */
-import { FieldError } from '@kvstore/api';
+import { FieldError, parseJson } from '@kvstore/api';
 import { FailureException, refuse } from '@kvstore/contract';
 import { checkTimeout } from '@kvstore/service';
 import { isExactNumber, nearestName, WHOLE_TEXT } from '@kvstore/std';
@@ -19,7 +19,6 @@ import { digestsIn, verifyBody } from '../http/digests.ts';
 import type { KeyExchange } from '../http/keys/key-exchange.ts';
 import { timeoutOf } from '../http/parameters.ts';
 import type { ParameterTable } from '../http/query.ts';
-import { readJson } from '../http/json/read-json.ts';
 import type { GraphqlCall } from './execution/document-cache.ts';
 import type { PersistedQueries } from './persisted-queries.ts';
 import { parseOuterLevel } from './resolvers/json-scalar.ts';
@@ -195,7 +194,7 @@ function checkContentType(contentType: string | undefined): void {
  */
 function parseStrictJson(bytes: Uint8Array, subjectInErrors: string, exactMember: string): unknown {
   try {
-    return readJson(bytes, exactMember);
+    return parseJson(bytes, exactMember);
   } catch (error) {
     if (error instanceof FieldError)
       return refuse(error.message.replace('The body', subjectInErrors));

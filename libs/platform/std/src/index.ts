@@ -70,7 +70,7 @@ export {
   STARTED_VARIABLES,
 } from './program-line.ts';
 export { certificateOption, shellWord, tokenOption } from './shell-word.ts';
-export { decodeLine, decodeText } from './text.ts';
+export { decodeLine, decodeText, encodingByMark, MARK_BYTES_MAX } from './text.ts';
 export { clientTokenIn, tokensIn } from './token-text.ts';
 export { foldUsername, isUsername, USERNAME_FORM } from './username.ts';
 export { decodeName, decodeUtf8, encodeName, encodeUtf8 } from './utf8.ts';

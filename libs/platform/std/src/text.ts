@@ -10,16 +10,20 @@ const BYTE_ORDER_MARKS = [
   [[0xff, 0xfe], 'utf-16le'],
   [[0xfe, 0xff], 'utf-16be'],
 ] as const;
+export const MARK_BYTES_MAX = 3;
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
+
+/** The encoding that a byte-order mark at the start of `bytes` declares, if there is one. */
+export function encodingByMark(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' | undefined {
+  return BYTE_ORDER_MARKS.find(([mark]) => mark.every((byte, i) => bytes[i] === byte))?.[1];
+}
 
 /**
  * Returns the text without the byte-order mark, with its line breaks unchanged. Throws
  * `DecodeError`, which names the line.
  */
 export function decodeText(bytes: Uint8Array): string {
-  const encoding = BYTE_ORDER_MARKS.find(([mark]) =>
-    mark.every((byte, i) => bytes[i] === byte),
-  )?.[1];
+  const encoding = encodingByMark(bytes);
   let text: string;
   try {
     text = (encoding === undefined ? UTF8 : new TextDecoder(encoding, { fatal: true })).decode(

@@ -8,11 +8,11 @@
  */
 import { Limits } from '@kvstore/contract';
 import { CsvError, type Options, parse } from 'csv-parse';
+import { decodeChunks } from '../import/decode-chunks.ts';
 import { Unreadable } from '../import/imported.ts';
-import { decodeChunks } from '../import/input.ts';
 import type { Source } from '../import/source.ts';
 import { quoted } from '../json-scanner.ts';
-import { detectEncoding } from './encoding.ts';
+import { checkText } from './check-text.ts';
 import { type CsvOptions, hasQuoting } from './options.ts';
 import { QuoteTracker } from './quote-tracker.ts';
 
@@ -54,17 +54,16 @@ const LINE_BREAK = /\r\n|\r|\n/g;
 
 export class CsvFile {
   readonly #source: Source;
-  readonly #encoding: string;
   readonly #csvOptions: CsvOptions;
 
-  private constructor(source: Source, encoding: string, options: CsvOptions) {
+  private constructor(source: Source, options: CsvOptions) {
     this.#source = source;
-    this.#encoding = encoding;
     this.#csvOptions = options;
   }
 
   static async open(source: Source, options: CsvOptions): Promise<CsvFile> {
-    return new CsvFile(source, await detectEncoding(source, options), options);
+    await checkText(source, options.encoding);
+    return new CsvFile(source, options);
   }
 
   /** The first rows, for each separator that the file may have. */
@@ -161,7 +160,7 @@ export class CsvFile {
     // unhandled error event.
     parser.on('error', () => undefined);
     let error: unknown;
-    const texts = decodeChunks(inPieces(this.#source()), this.#encoding);
+    const texts = decodeChunks(inPieces(this.#source()), this.#csvOptions.encoding);
     for await (const text of skipToLine(texts, firstLine)) {
       quoteTracker?.write(text);
       error = await new Promise((resolve) => parser.write(text, resolve));

@@ -36,7 +36,7 @@ export interface CsvOptions {
 export const CSV_OPTIONS: Options = {
   separator: { value: 'CHARACTER', text: 'character between CSV cells, or the word tab' },
   decimal: { value: 'MARK', text: 'decimal mark of CSV numbers: point or comma' },
-  encoding: { value: 'NAME', text: 'encoding of the CSV file, such as windows-1250 or shift_jis' },
+  encoding: { value: 'NAME', text: 'encoding of the CSV file, such as windows-1252 or shift_jis' },
   'skip-lines': { value: 'N', text: 'skips this many lines at the start of the CSV file' },
   'skip-footer': { value: 'N', text: 'skips this many rows at the end of the CSV file' },
   'pad-rows': { text: 'pads short CSV rows with empty cells' },

@@ -28,8 +28,7 @@ export function saved(dice: Dice, table: readonly (readonly (string | number)[])
   const bytes = dice.pick([
     Buffer.from(text),
     Buffer.from(`\ufeff${text}`),
-    Buffer.from(text, 'latin1'),
-    Buffer.from(text, 'utf16le'),
+    Buffer.from(`\ufeff${text}`, 'utf16le'),
     Buffer.from(`\ufeff${text}`, 'utf16le').swap16(),
   ]);
   return sourceOf(bytes, dice.pick([3, 17, 65_536]));

@@ -6,6 +6,7 @@
  */
 import { Limits } from '@kvstore/contract';
 import { JsonError, JsonScanner, type Position, positionAfter } from '../json-scanner.ts';
+import { decodeChunks, InvalidTextError } from './decode-chunks.ts';
 import { Unreadable } from './imported.ts';
 
 /**
@@ -20,8 +21,6 @@ export const RECORD_CHARS_MAX = 6 * Limits.valueBytesMax + 65_536;
 const CONTENT_CHARS_MAX = 1.5 * Limits.valueBytesMax;
 /** The length of the longest incomplete token: `\u000`. */
 const PARTIAL_TOKEN_MAX = 5;
-
-export class InvalidTextError extends Error {}
 
 export class JsonInput {
   readonly #decodedChunks: AsyncIterator<string, void>;
@@ -206,83 +205,5 @@ function scanValue(text: string): Scan {
   } catch (error) {
     if (error instanceof JsonError) return { end: error.offset, error };
     throw error;
-  }
-}
-
-/**
- * Yields the text up to the first invalid byte or NUL, and then throws `InvalidTextError`. Without
- * `encoding`, the first two bytes decide between UTF-16 and UTF-8.
- */
-export async function* decodeChunks(
-  chunks: AsyncIterable<Uint8Array>,
-  encoding?: string,
-): AsyncGenerator<string, void> {
-  let decoder = encoding === undefined ? undefined : new Decoder(encoding);
-  let firstBytes = Buffer.alloc(0);
-  for await (const chunk of chunks) {
-    if (decoder !== undefined) yield* decoder.decodeChunk(chunk);
-    else {
-      firstBytes = Buffer.concat([firstBytes, chunk]);
-      if (firstBytes.length < 2) continue;
-      decoder = new Decoder(encodingByByteOrderMark(firstBytes.readUInt16BE(0)));
-      yield* decoder.decodeChunk(firstBytes);
-    }
-  }
-  // There is still no decoder if the input had fewer than two bytes.
-  if (decoder === undefined) {
-    decoder = new Decoder('UTF-8');
-    yield* decoder.decodeChunk(firstBytes);
-  }
-  yield* decoder.decodeChunk();
-}
-
-function encodingByByteOrderMark(firstTwoBytes: number): string {
-  if (firstTwoBytes === 0xfffe) return 'UTF-16LE';
-  return firstTwoBytes === 0xfeff ? 'UTF-16BE' : 'UTF-8';
-}
-
-class Decoder {
-  readonly #encoding: string;
-  readonly #primary;
-  /**
-   * A second decoder that stays one chunk behind, to locate the invalid byte in a chunk that the
-   * first decoder rejects.
-   */
-  readonly #trailing;
-
-  constructor(encoding: string) {
-    this.#encoding = encoding;
-    this.#primary = new TextDecoder(encoding, { fatal: true });
-    this.#trailing = new TextDecoder(encoding, { fatal: true });
-  }
-
-  /** Omit `chunk` at the end of the input. */
-  *decodeChunk(chunk?: Uint8Array): Generator<string> {
-    const stream = chunk !== undefined;
-    let text = '';
-    let isValid = true;
-    try {
-      text = this.#primary.decode(chunk, { stream });
-      this.#trailing.decode(chunk, { stream });
-    } catch {
-      isValid = false;
-      text = this.#decodeValidPrefix(chunk);
-    }
-    const nul = text.indexOf('\0');
-    yield nul === -1 ? text : text.slice(0, nul);
-    if (nul !== -1)
-      throw new InvalidTextError('it has a NUL, which suggests UTF-16 without a byte-order mark');
-    if (!isValid) throw new InvalidTextError(`it is not ${this.#encoding}`);
-  }
-
-  #decodeValidPrefix(chunk: Uint8Array = new Uint8Array()): string {
-    let text = '';
-    try {
-      for (const byte of chunk)
-        text += this.#trailing.decode(Uint8Array.of(byte), { stream: true });
-    } catch {
-      // Decoding has reached the invalid byte.
-    }
-    return text;
   }
 }

@@ -49,6 +49,14 @@ test('options choose columns, types and the encoding', async () => {
   expect(await read(file, options)).toEqual(['1={"a":"1.10","b":1000,"c":"ł"}']);
 });
 
+test.each([
+  ['windows-1252', Buffer.from('id\n\x80\xfc', 'latin1')],
+  ['utf-16le', Buffer.from('id\n€ü', 'utf16le')],
+  ['windows-1252', Buffer.from('\ufeffid\n€ü')],
+])('--encoding %s applies unless the file has a byte-order mark', async (encoding, bytes) => {
+  expect(await read(sourceOf(bytes, 1), { encoding })).toEqual(['€ü={"id":"€ü"}']);
+});
+
 test('JSON records keep their numbers, in an array and in lines', async () => {
   const records = ['{"id": 9007199254740993, "n": [1.0]}', '{"id": "b"}'];
   const expected = ['9007199254740993={"id":9007199254740993,"n":[1.0]}', 'b={"id":"b"}'];
@@ -65,8 +73,8 @@ test.each([
   ['id,n\n,1', 'line 2: the key "id" is empty'],
   ['id\na\nb\na', 'line 4: the key "a" is also used in line 2'],
   ['id,n\na,"1,234"', '--decimal'],
-  ['id\n\xcc\xee\xf1\xea\xe2\xe0', 'line 2: it is not utf-8'],
-  ['id\n\xc3\xbc\n\xfc', 'line 3: it is not utf-8'],
+  ['id\n\xcc\xee\xf1\xea\xe2\xe0', 'line 2: it is not UTF-8'],
+  ['id\n\xc3\xbc\n\xfc', 'line 3: it is not UTF-8'],
   ['id\ta\tb\nx\t1,5\t1.234', '--decimal'],
   ['// note\n[{"id":1}]', 'other text before it'],
   ['PK\x03\x04', 'save the sheet as CSV'],
@@ -85,7 +93,9 @@ test.each([
   ['id;ean\na;4,00638E+12', 'looks rounded'],
   ['id,a,n\r\n\r\nk,"x,""\r\n",1\rl,,"2"', '"2" in line 5 is a number in quotes'],
   [',id\nAnn,a', 'the first column has no name, but has "Ann"'],
-  ['id\nBia\xb3ystok', 'ystok" with --encoding windows-1250'],
+  ['id\nT\xfcr', '--encoding windows-1252'],
+  ['i\0d\0\n\0\xfc\0', 'line 1: it has a NUL'],
+  ['id\na\xc3', 'line 2: it is not UTF-8'],
   ['id,a,b\nk,x,y\nid,b,a', 'line 3: this header differs'],
   ['id,a\nk,x\nA,ID', 'line 3: this header differs'],
 ])('%j is refused', async (text, cause) => {

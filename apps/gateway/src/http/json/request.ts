@@ -14,6 +14,7 @@ import {
   type MessageSchema,
   newMessage,
   operationOf,
+  parseJson,
   type Route,
 } from '@kvstore/api';
 import { FailureException, orThrow, refuse } from '@kvstore/contract';
@@ -34,7 +35,6 @@ import { leaseBody } from './lease-body.ts';
 import { checkOperands, type WriteLists } from './missing-values.ts';
 import { patchIn } from './patch-body.ts';
 import { pathFields, queryFields } from './query-fields.ts';
-import { readJson } from './read-json.ts';
 import { transactionBody } from './transaction-body.ts';
 import { valueFormOf } from './value-form.ts';
 
@@ -232,7 +232,7 @@ function bufferedBody(exchange: HotExchange): Uint8Array {
  */
 function decodeBody(body: Uint8Array, schema: MessageSchema, presetFields: MessageFields): unknown {
   const names = Object.keys(presetFields);
-  const parsed = normalizeBody(schema, readJson(body));
+  const parsed = normalizeBody(schema, parseJson(body));
   const message = decodeJson(schema, parsed, names.length === 0 ? undefined : new Set(names));
   if (schema === operationOf('Transaction').request || schema === operationOf('BatchPut').request)
     checkOperands(parsed as WriteLists);

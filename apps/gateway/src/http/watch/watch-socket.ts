@@ -5,11 +5,10 @@
  * An `error` with an id means that this watch has ended or never began. An `error` without an id
  * reports an invalid message, and ends no watch.
  */
-import { decodeJson, FieldError, streamOf } from '@kvstore/api';
+import { decodeJson, FieldError, parseJson, streamOf } from '@kvstore/api';
 import { type Failure, failure, FailureException, refuse } from '@kvstore/contract';
 import { problemOf } from '@kvstore/nest-kit';
 import type { Service } from '@kvstore/service';
-import { readJson } from '../json/read-json.ts';
 import { valueFormOf } from '../json/value-form.ts';
 import type { OpenSocket, SocketHandler } from '../websocket/open-socket.ts';
 import { Subscription, type SubscriptionId } from './subscription.ts';
@@ -123,7 +122,7 @@ export class WatchSocket implements SocketHandler {
 }
 
 function parseObject(message: Buffer): Readonly<Record<string, unknown>> {
-  const value = readJson(message);
+  const value = parseJson(message);
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return { ...value };
   return refuse(`The message must be a JSON object such as ${EXAMPLE}.`);
 }

@@ -2,7 +2,7 @@ import { operations } from '../gen/operations.ts';
 import type { MessageSchema } from '../schema.ts';
 import { decodeJson } from './decode-json.ts';
 import { encodeJson, jsonParts } from './encode-json.ts';
-import { parseJson } from './parse-json.ts';
+import { findDuplicateMemberName, parseJson } from './parse-json.ts';
 
 const { Put, Get, MemberPriority } = operations;
 const read = <M>(schema: MessageSchema<M>, text: string | Buffer): M =>
@@ -92,8 +92,8 @@ test.each([
   ['after a deep member', `{"b":${'{"a":['.repeat(50_000)}${']}'.repeat(50_000)},"NAME":2}`],
   ['after many escapes', JSON.stringify({ a: '\\"'.repeat(500_000), b: '\\', NAME: 2 })],
 ])('a repeated name is found %s', (_where, body) => {
-  expect(parseJson(Buffer.from(body))).toBeInstanceOf(Object);
-  expect(() => parseJson(Buffer.from(body.replace('NAME', 'b')))).toThrow('has "b" twice');
+  expect(findDuplicateMemberName(body)).toBeUndefined();
+  expect(findDuplicateMemberName(body.replace('NAME', 'b'))).toBe('b');
 });
 
 test('a response has the fields that its handler returned, in the same order', () => {

@@ -19,6 +19,12 @@ export const JSON_MEMBER = 'json';
 const DENSE = { charsMin: 16 * 1024, items: 50_000, charsPerItem: 8 } as const;
 
 /**
+ * Bodies up to this size skip the depth check: they parse quickly at any depth, and unknown fields
+ * are rejected afterwards.
+ */
+const UNCHECKED_BYTES_MAX = 64 * 1024;
+
+/**
  * Members named `exactMember` hold the user's documents, so numbers inside them are not rounded. If
  * the text is dense (see `DENSE`), an object or array in such a member is left unparsed to save
  * memory, and is returned as a `JsonSource`.
@@ -26,6 +32,7 @@ const DENSE = { charsMin: 16 * 1024, items: 50_000, charsPerItem: 8 } as const;
 export function parseJson(bytes: Uint8Array, exactMember = JSON_MEMBER): unknown {
   const text = decodeBody(bytes);
   if (text === '') throw new FieldError('The body is not JSON: it is empty.');
+  if (bytes.length > UNCHECKED_BYTES_MAX) checkNesting(text);
   let value: unknown;
   try {
     value = isDense(text) ? parseDense(text, exactMember) : parseExactJson(text, exactMember);
@@ -39,6 +46,13 @@ export function parseJson(bytes: Uint8Array, exactMember = JSON_MEMBER): unknown
   throw new FieldError(
     `The body has ${JSON.stringify(repeated.slice(0, 64))} twice in one object.`,
   );
+}
+
+/** Parsing a million brackets takes several hundred milliseconds, during which nothing else is served. */
+function checkNesting(text: string): void {
+  const levels = nestingDepthOf(text);
+  if (levels > NESTING_MAX)
+    throw new FieldError(`The body has ${levels} levels of nesting, the limit is ${NESTING_MAX}.`);
 }
 
 /**

@@ -3,17 +3,16 @@
  * reasons: duplicate member names and deep nesting. It never returns a different value.
  */
 import { isUtf8 } from 'node:buffer';
-import { FieldError } from '@kvstore/api';
+import { FieldError, parseJson } from '@kvstore/api';
 import { amount, forSeeds, jsonLike } from '@kvstore/testing';
 import { NESTING_MAX } from '@kvstore/api';
-import { readJson } from './read-json.ts';
 
 const REFUSED = Symbol('refused');
 const STRING = /"(?:[^"\\]|\\.)*"/g;
 
 function ours(bytes: Uint8Array): unknown {
   try {
-    return readJson(bytes);
+    return parseJson(bytes);
   } catch (error) {
     if (error instanceof FieldError) return REFUSED;
     throw error;
