@@ -71,6 +71,7 @@ test(
 
 const KEYED = ['import', '--key-column', 'id'];
 const COMMAS = 40_000_000;
+const envFile = (names: number) => times(names, (n) => `${n.toString(36)}=\n`).join('');
 
 test.each([
   [
@@ -109,6 +110,7 @@ test.each([
     () => `id,${times(1_000_000, (n) => `c${n}`).join()}`,
     'choose some with --columns',
   ],
+  ['a .env file of 2 million names', ['import'], () => envFile(2_000_000), 'at most 100000 names'],
 ])(
   'the command line in 256 MiB refuses %s',
   async (_title, words, content, cause) => {
@@ -121,12 +123,7 @@ test.each([
 );
 
 test.each([
-  [
-    'a .env file of 2 million names',
-    ['import'],
-    () => times(2_000_000, (n) => `${n.toString(36)}=\n`).join(''),
-    2_000_000,
-  ],
+  ['a .env file of 100,000 names', ['import'], () => envFile(100_000), 100_000],
   ['a row that ends with 10 million commas', KEYED, () => `id,a\n1${','.repeat(10_000_000)}\n`, 1],
   [
     'a table of 120,000 columns',

@@ -7,7 +7,7 @@
  */
 import { Limits } from '@kvstore/contract';
 import { JsonScanner, quoted } from '../json-scanner.ts';
-import { type DotenvOptions, dotenvRecords } from './dotenv.ts';
+import type { DotenvOptions } from './dotenv.ts';
 import { Fields, type JsonMember, similarName } from './fields.ts';
 import { type Imported, Unreadable } from './imported.ts';
 import { JsonInput, RECORD_CHARS_MAX, recordTooLargeError } from './input.ts';
@@ -116,6 +116,8 @@ export class ImportFile {
     const max = Limits.valueBytesMax;
     const text = await this.#input.lookAhead(max + 1);
     if (text.length <= max) {
+      // Imported lazily, because the package costs start time.
+      const { dotenvRecords } = await import('./dotenv.ts');
       return dotenvRecords(text, {
         firstLine,
         isDeclaredAsDotenv: isNamedEnv || format === 'env',
