@@ -14,14 +14,13 @@ import type { Source } from '../import/source.ts';
 import { quoted } from '../json-scanner.ts';
 import { checkText } from './check-text.ts';
 import { type CsvOptions, hasQuoting } from './options.ts';
-import { QuoteTracker } from './quote-tracker.ts';
 
 export interface Row {
   /** The 1-based line on which the row begins. */
   readonly line: number;
   readonly cells: readonly string[];
-  /** One flag per cell: 1 if the cell was quoted. Set only by `rowsWithQuotes`. */
-  readonly quotedFlags?: Uint8Array | undefined;
+  /** The columns whose cells were in quotes. Set only by `rowsWithQuotes`. */
+  readonly quotedColumns?: ReadonlySet<number> | undefined;
 }
 
 export interface Preview {
@@ -102,12 +101,9 @@ export class CsvFile {
     return this.#parse(separator, firstLine, {});
   }
 
-  /** Like `rows`, but also sets `quotedFlags` on each row. */
+  /** Like `rows`, but also sets `quotedColumns`, for which the parser takes longer. */
   rowsWithQuotes(separator: string, firstLine: number): AsyncGenerator<readonly Row[], void> {
-    const quoteTracker = hasQuoting(this.#csvOptions)
-      ? new QuoteTracker(separator, this.#csvOptions)
-      : undefined;
-    return this.#parse(separator, firstLine, {}, quoteTracker);
+    return this.#parse(separator, firstLine, {}, hasQuoting(this.#csvOptions));
   }
 
   /**
@@ -118,15 +114,21 @@ export class CsvFile {
     separator: string,
     firstLine: number,
     parserOptions: Options,
-    quoteTracker?: QuoteTracker,
+    notesQuotes = false,
   ): AsyncGenerator<readonly Row[], void> {
     const { quote, cellsMax, skipFooter = 0 } = this.#csvOptions;
     const rows: Row[] = [];
     // Holds back the last `skipFooter` rows, which may turn out to be the footer.
     const takeRows = () => rows.splice(0, rows.length - skipFooter);
     let line = firstLine;
+    let quotedColumns: Set<number> | undefined;
+    const noteQuotes: Options['cast'] = (cell, { quoting, index }) => {
+      if (quoting) (quotedColumns ??= new Set()).add(index);
+      return cell;
+    };
     const parser = parse({
       ...parserOptions,
+      cast: notesQuotes && noteQuotes,
       delimiter: separator,
       quote: hasQuoting(this.#csvOptions) ? '"' : null,
       escape: quote === 'backslash' ? '\\' : '"',
@@ -139,7 +141,6 @@ export class CsvFile {
       // which `on_record` checks.
       ignore_last_delimiters: cellsMax + 1,
       on_record(cells) {
-        const quotes = quoteTracker?.takeRow();
         if (cells.length > cellsMax) {
           const restOfLine = cells.pop() ?? '';
           if (!isPadding(restOfLine, separator)) throw tooWide(line, cellsMax);
@@ -148,8 +149,9 @@ export class CsvFile {
           rows.push({
             line,
             cells: quote === 'escapes' ? cells.map(unescaped) : cells,
-            quotedFlags: quotes,
+            quotedColumns,
           });
+        quotedColumns = undefined;
         // A quoted cell may span several lines.
         for (const cell of cells) line += countLineBreaks(cell);
         line += 1;
@@ -162,7 +164,6 @@ export class CsvFile {
     let error: unknown;
     const texts = decodeChunks(inPieces(this.#source()), this.#csvOptions.encoding);
     for await (const text of skipToLine(texts, firstLine)) {
-      quoteTracker?.write(text);
       error = await new Promise((resolve) => parser.write(text, resolve));
       if (error) break;
       yield takeRows();

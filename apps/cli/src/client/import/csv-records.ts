@@ -67,8 +67,8 @@ export async function scanCsv(
       suspects.checkRow(row);
       swallowed.inspectRow(row);
       repeats.record(row.cells[keyIndex] ?? '');
-      // `quotedFlags` has a 1 for each cell that was quoted.
-      for (const column of columns) column.examineRow(row, row.quotedFlags?.[column.index] === 1);
+      for (const column of columns)
+        column.examineRow(row, row.quotedColumns?.has(column.index) === true);
       const [first = ''] = row.cells;
       if (!dropsFirstColumn || first === '') continue;
       if (/^\d+$/.test(first)) dropsRowNumbers = true;
