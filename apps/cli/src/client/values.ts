@@ -6,11 +6,12 @@
 import { UsageError } from '@kvstore/config';
 import { CommandError } from '../command-error.ts';
 import { createReadStream } from 'node:fs';
+import { checkJsonSyntax, JsonSyntaxError } from '@kvstore/api';
 import type { Entry } from '@kvstore/client';
 import { decompressParts, joinUpTo, Limits } from '@kvstore/contract';
 import { DecodeError, decodeText, parseExactJson } from '@kvstore/std';
 import { ExitCode } from './exit-codes.ts';
-import { JsonError, JsonScanner, positionAfter, type ScanOptions } from './json-scanner.ts';
+import { type LossOptions, refuseLoss } from './json-text.ts';
 
 export const VALUE_HELP =
   'A value is text, - for standard input, @FILE for the bytes of a file, or @@TEXT for a text that begins with @.';
@@ -83,23 +84,21 @@ function textOfValue(value: string | Uint8Array, what: string): string {
 
 /**
  * Checks that `value` holds exactly one JSON value, and returns its text. Throws `UsageError` with
- * the position of the error.
+ * the position of the error. `refusesLoss` also rejects what `JSON.parse` would lose.
  */
 export function validatedJson(
   value: string | Uint8Array,
   what: string,
-  options: ScanOptions = {},
+  options: LossOptions & { readonly refusesLoss?: boolean } = {},
 ): string {
   const text = textOfValue(value, what);
   try {
-    const scanner = new JsonScanner(text, options);
-    const source = scanner.scanValue();
-    if (scanner.peek() !== '') throw new JsonError(scanner.offset);
-    return source;
+    checkJsonSyntax(text);
+    if (options.refusesLoss === true) refuseLoss(text, options);
+    return text.trim();
   } catch (error) {
-    if (!(error instanceof JsonError)) throw error;
-    const { line, column } = positionAfter(text.slice(0, error.offset));
-    throw new UsageError(`${what}: line ${line}, column ${column}: ${error.message}`);
+    if (!(error instanceof JsonSyntaxError)) throw error;
+    throw new UsageError(`${what}: line ${error.line}, column ${error.column}: ${error.reason}`);
   }
 }
 

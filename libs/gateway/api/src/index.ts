@@ -25,7 +25,12 @@ export { isoTime } from './json/iso-time.ts';
 export { type Literal, literal } from './literal.ts';
 export { JSON_CONTENT_TYPE, storedJson, takesJsonValue } from './json/json-value.ts';
 export { JsonSource } from './json/json-source.ts';
-export { checkJsonSyntax, itemCountUpperBound } from './json/json-syntax.ts';
+export {
+  checkFirstJsonValue,
+  checkJsonSyntax,
+  itemCountUpperBound,
+  JsonSyntaxError,
+} from './json/json-syntax.ts';
 export { JsonWriter } from './json/json-writer.ts';
 export {
   nestingDepthOf,

@@ -14,7 +14,7 @@ import { choiceOf, CSV_OPTIONS, csvOptionsOf } from '../csv/options.ts';
 import { SHOWN_MAX } from '../import/dry-run.ts';
 import { checkFileName, formatByName } from '../import/file-name.ts';
 import { withSource } from '../import/source.ts';
-import { quoted } from '../json-scanner.ts';
+import { quoted } from '../quoted.ts';
 import type { Output, Row } from '../output.ts';
 import { causeOf, failAfter, isUnknownOutcome } from '../partial-failure.ts';
 import { withinRateLimit } from '../rate-limit.ts';

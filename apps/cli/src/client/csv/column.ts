@@ -8,7 +8,7 @@
  * readings, the doubts below name the option for each, and the file is refused.
  */
 import { Unreadable } from '../import/imported.ts';
-import { quoted } from '../json-scanner.ts';
+import { quoted } from '../quoted.ts';
 import { columnNameOrPosition, type Row } from './csv-file.ts';
 import {
   DecimalMarkDetector,

@@ -11,7 +11,7 @@ import { CsvError, type Options, parse } from 'csv-parse';
 import { decodeChunks } from '../import/decode-chunks.ts';
 import { Unreadable } from '../import/imported.ts';
 import type { Source } from '../import/source.ts';
-import { quoted } from '../json-scanner.ts';
+import { quoted } from '../quoted.ts';
 import { checkText } from './check-text.ts';
 import { type CsvOptions, hasQuoting } from './options.ts';
 

@@ -9,7 +9,7 @@
  */
 import { UsageError } from '@kvstore/config';
 import { refuseDoubts, Unreadable } from '../import/imported.ts';
-import { quoted } from '../json-scanner.ts';
+import { quoted } from '../quoted.ts';
 import {
   indexOfColumn,
   GIVEN_HEADER_LINE,

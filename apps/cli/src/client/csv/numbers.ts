@@ -3,7 +3,7 @@
  * column. Also recognizes units, and the markers that stand for a missing number.
  */
 import { Unreadable } from '../import/imported.ts';
-import { quoted } from '../json-scanner.ts';
+import { quoted } from '../quoted.ts';
 import type { DecimalMark } from './options.ts';
 
 /**

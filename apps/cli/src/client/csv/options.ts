@@ -2,7 +2,7 @@
 import { type Arguments, type Options, UsageError } from '@kvstore/config';
 import { memoryLimitBytes } from '@kvstore/process';
 import { notice } from '../../terminal.ts';
-import { quoted } from '../json-scanner.ts';
+import { quoted } from '../quoted.ts';
 
 export type DecimalMark = 'point' | 'comma';
 

@@ -3,7 +3,7 @@
  * totals, or a key rounded by a spreadsheet.
  */
 import { Unreadable } from '../import/imported.ts';
-import { quoted } from '../json-scanner.ts';
+import { quoted } from '../quoted.ts';
 import { looksLikeRoundedId } from './column.ts';
 import { columnNameOrPosition, rowLocation, type Row } from './csv-file.ts';
 import { isNumber } from './numbers.ts';

@@ -15,7 +15,7 @@ import {
 } from '@kvstore/contract';
 import { CommandError } from '../../command-error.ts';
 import { exitCodeOf } from '../exit-codes.ts';
-import { quoted } from '../json-scanner.ts';
+import { quoted } from '../quoted.ts';
 import { causeOf } from '../partial-failure.ts';
 import type { StoreClock } from '../store-clock.ts';
 import { type Imported, Unreadable, utf8Of } from './imported.ts';

@@ -19,7 +19,7 @@ import { findHeader, type HeaderOptions, type HeaderLayout } from '../csv/header
 import { formatOption } from '../csv/options.ts';
 import { SwallowedRows } from '../csv/swallowed-rows.ts';
 import { type SuspectOptions, SuspectRows } from '../csv/suspect-rows.ts';
-import { quoted } from '../json-scanner.ts';
+import { quoted } from '../quoted.ts';
 import { type Records, refuseDoubts, Unreadable } from './imported.ts';
 import type { DuplicateFinder } from './repeats.ts';
 import type { Source } from './source.ts';

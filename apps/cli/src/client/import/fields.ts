@@ -3,10 +3,9 @@
  * refused, and so is a value of the wrong type.
  */
 import { editDistance, nearestName } from '@kvstore/std';
-import { losesDigitsWhenParsed, quoted } from '../json-scanner.ts';
+import { type JsonMember, losesDigitsWhenParsed } from '../json-text.ts';
+import { quoted } from '../quoted.ts';
 import { Unreadable } from './imported.ts';
-
-export type JsonMember = readonly [name: string, source: string];
 
 const UINT64_MAX = 2n ** 64n - 1n;
 

@@ -6,9 +6,10 @@
  * incomplete, or matches two formats, is rejected with the line number and the cause.
  */
 import { Limits } from '@kvstore/contract';
-import { JsonScanner, quoted } from '../json-scanner.ts';
+import { type JsonMember, membersOf } from '../json-text.ts';
+import { quoted } from '../quoted.ts';
 import type { DotenvOptions } from './dotenv.ts';
-import { Fields, type JsonMember, similarName } from './fields.ts';
+import { Fields, similarName } from './fields.ts';
 import { type Imported, Unreadable } from './imported.ts';
 import { JsonInput, RECORD_CHARS_MAX, recordTooLargeError } from './input.ts';
 import {
@@ -155,12 +156,7 @@ export class ImportFile {
   async #readRecord(place: string): Promise<readonly JsonMember[]> {
     const source = await this.#input.readValueText();
     if (!source.startsWith('{')) throw new Unreadable(place, 'this is not an object with a key');
-    const members: JsonMember[] = [];
-    for (const member of new JsonScanner(source).members()) {
-      members.push(member);
-      if (members.length > FIELDS_MAX) break;
-    }
-    return members;
+    return membersOf(source, FIELDS_MAX + 1);
   }
 
   /**

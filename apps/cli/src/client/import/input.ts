@@ -4,8 +4,8 @@
  * some read-ahead are in memory, so a file may have any size. An error is thrown when the reader
  * reaches it, after everything before it has been read.
  */
+import { checkFirstJsonValue, JsonSyntaxError } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
-import { JsonError, JsonScanner, type Position, positionAfter } from '../json-scanner.ts';
 import { decodeChunks, InvalidTextError } from './decode-chunks.ts';
 import { Unreadable } from './imported.ts';
 
@@ -21,6 +21,11 @@ export const RECORD_CHARS_MAX = 6 * Limits.valueBytesMax + 65_536;
 const CONTENT_CHARS_MAX = 1.5 * Limits.valueBytesMax;
 /** The length of the longest incomplete token: `\u000`. */
 const PARTIAL_TOKEN_MAX = 5;
+
+interface Position {
+  readonly line: number;
+  readonly column: number;
+}
 
 export class JsonInput {
   readonly #decodedChunks: AsyncIterator<string, void>;
@@ -43,9 +48,8 @@ export class JsonInput {
   /** Skips white space. Returns the next character, or '' at the end. */
   async peek(): Promise<string> {
     for (;;) {
-      const scanner = new JsonScanner(this.#unread);
-      const char = scanner.peek();
-      this.#consume(scanner.offset);
+      this.#consume(this.#unread.search(/[^ \t\r\n]|$/));
+      const char = this.#unread.charAt(0);
       if (char !== '' || !(await this.#readMore())) return char;
     }
   }
@@ -58,7 +62,7 @@ export class JsonInput {
 
   /** Pass '' as `char` to expect the end of the text. */
   async expect(char: string): Promise<void> {
-    if (!(await this.tryConsume(char))) throw this.#syntaxError(new JsonError(0));
+    if (!(await this.tryConsume(char))) throw this.#syntaxError();
   }
 
   /**
@@ -79,7 +83,7 @@ export class JsonInput {
 
   /** Reads the name of the next member, and stops before its value. */
   async readMemberName(): Promise<string> {
-    if ((await this.peek()) !== '"') throw this.#syntaxError(new JsonError(0));
+    if ((await this.peek()) !== '"') throw this.#syntaxError();
     const name = JSON.parse(await this.readValueText()) as string;
     await this.expect(':');
     return name;
@@ -144,10 +148,9 @@ export class JsonInput {
   }
 
   /** `offset` counts from the start of the unread text, so 0 is the next character. */
-  #syntaxError({ offset, message }: JsonError): Unreadable {
+  #syntaxError({ offset, reason } = new JsonSyntaxError('', 0)): Unreadable {
     const { line, column } = positionAfter(this.#unread.slice(0, offset), this.#position);
-    const cause =
-      offset < this.#unread.length ? message : 'the file ends in the middle of its JSON';
+    const cause = offset < this.#unread.length ? reason : 'the file ends in the middle of its JSON';
     return new Unreadable(`line ${line}, column ${column}`, cause);
   }
 }
@@ -182,7 +185,7 @@ function contentChars(text: string): number {
 interface Scan {
   /** The offset at which the scan stopped: after the value, or at the error. */
   readonly end: number;
-  readonly error?: JsonError;
+  readonly error?: JsonSyntaxError;
 }
 
 /**
@@ -198,12 +201,22 @@ function mayBeCutOff(text: string, { end, error }: Scan): boolean {
 }
 
 function scanValue(text: string): Scan {
-  const scanner = new JsonScanner(text);
   try {
-    scanner.scanValue();
-    return { end: scanner.offset };
+    return { end: checkFirstJsonValue(text) };
   } catch (error) {
-    if (error instanceof JsonError) return { end: error.offset, error };
+    if (error instanceof JsonSyntaxError) return { end: error.offset, error };
     throw error;
   }
+}
+
+/** Returns the line and column at the end of a text that begins at `start`. */
+function positionAfter(text: string, start: Position): Position {
+  // `lineStart` is the index at which the current line begins. That index is negative if the line
+  // began before `text`.
+  let [line, lineStart] = [start.line, 1 - start.column];
+  for (let at = text.indexOf('\n'); at !== -1; at = text.indexOf('\n', at + 1)) {
+    line++;
+    lineStart = at + 1;
+  }
+  return { line, column: text.length - lineStart + 1 };
 }

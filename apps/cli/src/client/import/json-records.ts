@@ -1,5 +1,5 @@
 /** The objects of a JSON array or of JSON lines, and their members by name or by JSON pointer (RFC 6901). */
-import { JsonScanner } from '../json-scanner.ts';
+import { membersOf } from '../json-text.ts';
 import { Unreadable } from './imported.ts';
 import { JsonInput } from './input.ts';
 import type { Source } from './source.ts';
@@ -13,6 +13,8 @@ export interface JsonRecord {
 
 /** `leavesOf` treats an object at this depth as one value. */
 const LEAF_DEPTH_MAX = 4;
+/** `leavesOf` examines this many members of each object. */
+const LEAF_MEMBERS_MAX = 100_000;
 
 /**
  * Guesses whether the file is JSON: it must begin with `{`, or with a `[` that is followed by `{`,
@@ -76,14 +78,8 @@ export function memberAt(record: string, name: string): string | undefined {
  */
 function uniqueChild(json: string, wanted: string): string | undefined {
   if (!/^[[{]/.test(json)) return undefined;
-  const scanner = new JsonScanner(json);
-  let found: string | undefined;
-  for (const [name, value] of json.startsWith('{') ? scanner.members() : scanner.items()) {
-    if (name !== wanted) continue;
-    if (found !== undefined) return undefined;
-    found = value;
-  }
-  return found;
+  const [first, second] = membersOf(json, 2, (name) => name === wanted);
+  return second === undefined ? first?.[1] : undefined;
 }
 
 /** The members of an object and of the objects within it, each with the names that lead to it. */
@@ -91,7 +87,7 @@ export function* leavesOf(
   object: string,
   parentPath: readonly string[] = [],
 ): Generator<readonly [path: readonly string[], json: string], void> {
-  for (const [name, json] of new JsonScanner(object).members()) {
+  for (const [name, json] of membersOf(object, LEAF_MEMBERS_MAX)) {
     const path = [...parentPath, name];
     if (json.startsWith('{') && path.length < LEAF_DEPTH_MAX) yield* leavesOf(json, path);
     else yield [path, json];

@@ -5,7 +5,8 @@
  */
 import { UsageError } from '@kvstore/config';
 import { formatOption } from '../csv/options.ts';
-import { minifyJson, quoted } from '../json-scanner.ts';
+import { minifyJson } from '../json-text.ts';
+import { quoted } from '../quoted.ts';
 import { type RecordOptions, scanCsv } from './csv-records.ts';
 import { type Records, Unreadable } from './imported.ts';
 import {

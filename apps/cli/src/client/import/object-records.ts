@@ -2,7 +2,8 @@
  * Turns the members of a JSON object into keys. A string is stored as plain text. Any other value is
  * stored as JSON, without rounding its numbers.
  */
-import { minifyJson, quoted } from '../json-scanner.ts';
+import { minifyJson } from '../json-text.ts';
+import { quoted } from '../quoted.ts';
 import { type Imported, Unreadable, utf8Of } from './imported.ts';
 import type { JsonInput } from './input.ts';
 

@@ -5,8 +5,9 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { crc32c } from '@kvstore/std';
-import { JsonScanner, quoted } from '../json-scanner.ts';
-import { Fields, type JsonMember } from './fields.ts';
+import { type JsonMember, membersOf } from '../json-text.ts';
+import { quoted } from '../quoted.ts';
+import { Fields } from './fields.ts';
 import { type Imported, Unreadable, utf8Of } from './imported.ts';
 
 /**
@@ -116,7 +117,7 @@ function tagsOf(fields: KvstoreFields): Record<string, string> | undefined {
   if (!source.startsWith('{')) fields.refuseInvalid('tags', 'an object of strings');
   if (source.length > TAGS_CHARS_MAX) fields.refuse('"tags" is too large');
   const tags = new Map<string, string>();
-  for (const [name, text] of new JsonScanner(source).members()) {
+  for (const [name, text] of membersOf(source, Infinity)) {
     if (!text.startsWith('"')) fields.refuse(`the tag ${quoted(name)} must be a string`);
     if (tags.has(name)) fields.refuse(`the tag ${quoted(name)} is given twice`);
     tags.set(name, JSON.parse(text) as string);

@@ -6,7 +6,7 @@
 import type { KvClient } from '@kvstore/client';
 import { CommandError } from '../../command-error.ts';
 import { ExitCode } from '../exit-codes.ts';
-import { quoted } from '../json-scanner.ts';
+import { quoted } from '../quoted.ts';
 import type { Progress } from '../progress.ts';
 import { isRateLimited, LIMIT_WAITS_MAX, waitForLimit } from '../rate-limit.ts';
 import type { StoreClock } from '../store-clock.ts';

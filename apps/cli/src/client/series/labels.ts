@@ -11,7 +11,7 @@ import { columnNameOrPosition, type Row, usedCellCount } from '../csv/csv-file.t
 import { isNumber, NO_VALUE, unitOf } from '../csv/numbers.ts';
 import { formatOption } from '../csv/options.ts';
 import { Unreadable } from '../import/imported.ts';
-import { quoted } from '../json-scanner.ts';
+import { quoted } from '../quoted.ts';
 import type { Layout } from './layout.ts';
 import { nameOf } from './table.ts';
 import { isWeekday, normalizeTimestamp } from './time-spellings.ts';

@@ -30,7 +30,7 @@ import { SwallowedRows } from '../csv/swallowed-rows.ts';
 import { refuseDoubts, Unreadable } from '../import/imported.ts';
 import { DuplicateFinder } from '../import/repeats.ts';
 import type { Source } from '../import/source.ts';
-import { quoted } from '../json-scanner.ts';
+import { quoted } from '../quoted.ts';
 import { type LabelOptions, Labels } from './labels.ts';
 import type { LayoutOptions } from './layout.ts';
 import { RepeatedHours } from './repeated-hours.ts';

@@ -18,7 +18,7 @@ import {
   unwrappingAdvice,
 } from '../import/json-records.ts';
 import type { Source } from '../import/source.ts';
-import { quoted } from '../json-scanner.ts';
+import { quoted } from '../quoted.ts';
 import {
   joinWeekday,
   type Layout,

@@ -1,6 +1,6 @@
 /** Converts local times in a zone to instants, using the time zone data of Node.js. */
 import { UsageError } from '@kvstore/config';
-import { quoted } from '../json-scanner.ts';
+import { quoted } from '../quoted.ts';
 
 const DAY_MS = 86_400_000;
 const CACHED_DAYS_MAX = 50_000;

@@ -6,7 +6,7 @@
 import { UsageError } from '@kvstore/config';
 import { Limits } from '@kvstore/contract';
 import { parseTime } from '@kvstore/options';
-import { quoted } from '../json-scanner.ts';
+import { quoted } from '../quoted.ts';
 import { normalizeTimestamp } from './time-spellings.ts';
 import { offsetMs, type TimeZone } from './time-zone.ts';
 

@@ -13,7 +13,7 @@ import {
   type Scalar,
   type YAMLMap,
 } from 'yaml';
-import { quoted } from '../json-scanner.ts';
+import { quoted } from '../quoted.ts';
 import { type Refusal, YamlText } from './yaml-text.ts';
 
 /** A few lines of aliases that refer to each other can stand for gigabytes. */

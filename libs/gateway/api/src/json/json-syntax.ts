@@ -5,6 +5,7 @@ const LITERAL = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 const UNESCAPED = /[ !#-[\]-\uffff]*/y;
 const ESCAPE = /\\(?:["\\/bfnrt]|u[\da-fA-F]{4})/y;
 const SPACE = /[ \t\n\r]*/y;
+const DEPTH_MAX = 1_000;
 const [QUOTE, COMMA, BACKSLASH, OPEN_ARRAY, OPEN_OBJECT] = [0x22, 0x2c, 0x5c, 0x5b, 0x7b];
 
 /**
@@ -31,9 +32,34 @@ function closingQuote(text: string, start: number): number {
   return text.length;
 }
 
-/** Throws `SyntaxError` with line and column, as `JSON.parse` does. The caller has bounded the depth. */
+/** The message has the line and column in the form of `JSON.parse`. */
+export class JsonSyntaxError extends SyntaxError {
+  readonly offset: number;
+  readonly line: number = 1;
+  readonly column: number;
+  readonly reason: string;
+
+  constructor(text: string, offset: number, reason = 'this is not valid JSON') {
+    super();
+    const before = text.slice(0, offset);
+    for (let at = before.indexOf('\n'); at !== -1; at = before.indexOf('\n', at + 1)) this.line++;
+    this.offset = offset;
+    this.column = offset - before.lastIndexOf('\n');
+    this.reason = reason;
+    this.message = `${reason} (line ${this.line} column ${this.column})`;
+  }
+}
+
+/** Accepts what `JSON.parse` accepts, up to a depth of `DEPTH_MAX`. Throws `JsonSyntaxError`. */
 export function checkJsonSyntax(text: string): void {
-  new SyntaxCheck(text).run();
+  const check = new SyntaxCheck(text);
+  check.checkValue(0);
+  check.checkEnd();
+}
+
+/** Checks only the first value of the text, and returns the offset after it. Throws `JsonSyntaxError`. */
+export function checkFirstJsonValue(text: string): number {
+  return new SyntaxCheck(text).checkValue(0);
 }
 
 class SyntaxCheck {
@@ -44,26 +70,28 @@ class SyntaxCheck {
     this.#text = text;
   }
 
-  run(): void {
-    this.#checkValue();
+  checkEnd(): void {
     if (this.#peek() !== undefined) this.#fail();
   }
 
-  #checkValue(): void {
-    if (this.#consume('{')) this.#checkItems('}');
-    else if (this.#consume('[')) this.#checkItems(']');
+  /** Returns the offset after the value. */
+  checkValue(depth: number): number {
+    if (depth === DEPTH_MAX) this.#fail(`the JSON is nested more than ${DEPTH_MAX} levels deep`);
+    if (this.#consume('{')) this.#checkItems('}', depth);
+    else if (this.#consume('[')) this.#checkItems(']', depth);
     else if (this.#peek() === '"') this.#checkString();
     else if (!this.#consumePattern(LITERAL)) this.#fail();
+    return this.#at;
   }
 
-  #checkItems(close: string): void {
+  #checkItems(close: string, depth: number): void {
     if (this.#consume(close)) return;
     do {
       if (close === '}') {
         this.#checkString();
         this.#expect(':');
       }
-      this.#checkValue();
+      this.checkValue(depth + 1);
     } while (this.#consume(','));
     this.#expect(close);
   }
@@ -99,12 +127,7 @@ class SyntaxCheck {
     return true;
   }
 
-  #fail(): never {
-    const before = this.#text.slice(0, this.#at);
-    let line = 1;
-    for (let at = before.indexOf('\n'); at !== -1; at = before.indexOf('\n', at + 1)) line++;
-    throw new SyntaxError(
-      `Invalid JSON (line ${line} column ${this.#at - before.lastIndexOf('\n')})`,
-    );
+  #fail(reason?: string): never {
+    throw new JsonSyntaxError(this.#text, this.#at, reason);
   }
 }
