@@ -8,6 +8,7 @@
 import { type Failure, failure } from '@kvstore/contract';
 import { systemClock } from '@kvstore/lifecycle';
 import { type Clock, Semaphore } from '@kvstore/std';
+import { LRUCache } from 'lru-cache';
 
 export interface PasswordCheckLimiterOptions {
   /** The maximum number of concurrent checks. */
@@ -25,11 +26,11 @@ export class PasswordCheckLimiter {
   readonly #running: Semaphore;
   readonly #clock: Clock;
   readonly #inFlight = new Map<string, Promise<unknown>>();
-  /**
-   * The start times of each username's failed and pending checks. The most recently checked
-   * username comes last.
-   */
-  readonly #attempts = new Map<string, readonly number[]>();
+  /** The start times of each username's failed and pending checks. */
+  readonly #attempts = new LRUCache<string, readonly number[]>({
+    maxSize: NAMES_MAX,
+    sizeCalculation: () => 1,
+  });
 
   constructor({ concurrency, clock = systemClock }: PasswordCheckLimiterOptions) {
     this.#running = new Semaphore(concurrency);
@@ -78,7 +79,7 @@ export class PasswordCheckLimiter {
         retryAfterMs: 1_000,
       });
     }
-    this.#recordAttempts(name, [...attempts, nowMs], nowMs);
+    this.#attempts.set(name, [...attempts, nowMs]);
     let isWrong = false;
     try {
       const answer = await this.#running.run(verify);
@@ -91,19 +92,6 @@ export class PasswordCheckLimiter {
 
   #recentAttempts(name: string, nowMs: number): readonly number[] {
     return (this.#attempts.get(name) ?? []).filter((atMs) => nowMs - atMs < ATTEMPT_WINDOW_MS);
-  }
-
-  /**
-   * Records a username's attempts. Evicts the oldest username if its attempts have expired or the
-   * map is full.
-   */
-  #recordAttempts(name: string, attempts: readonly number[], nowMs: number): void {
-    this.#attempts.delete(name);
-    // Inserting the name again moves it to the end of the map's order.
-    this.#attempts.set(name, attempts);
-    const [oldest = name] = this.#attempts.keys();
-    const hasExpired = this.#recentAttempts(oldest, nowMs).length === 0;
-    if (hasExpired || this.#attempts.size > NAMES_MAX) this.#attempts.delete(oldest);
   }
 
   #removeAttempt(name: string, atMs: number): void {

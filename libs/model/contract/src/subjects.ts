@@ -15,6 +15,7 @@
  * `busPermissions` derives from this grammar which subjects each process may use on NATS.
  */
 import { assert, type NodeId } from '@kvstore/std';
+import { LRUCache } from 'lru-cache';
 import { SenderRole } from './frame.ts';
 
 const TOKEN = /^[a-z0-9][a-z0-9-]{0,62}$/;
@@ -68,9 +69,9 @@ export class Subjects {
    * for each message would have to be flattened and hashed by V8 when the bus looks it up.
    */
   readonly #cache = {
-    consensus: new Map<string, Map<string, string>>(),
-    storage: new Map<string, Map<string, string>>(),
-    gateway: new Map<string, Map<string, string>>(),
+    consensus: new LRUCache<string, Map<string, string>>({ max: CACHED_NAMES_MAX }),
+    storage: new LRUCache<string, Map<string, string>>({ max: CACHED_NAMES_MAX }),
+    gateway: new LRUCache<string, Map<string, string>>({ max: CACHED_NAMES_MAX }),
   };
 
   constructor(cluster: string, group: string) {
@@ -139,7 +140,6 @@ export class Subjects {
       role !== 'gateway' || isSubjectToken(name),
       'gateway name must match [a-z0-9][a-z0-9-]{0,62}',
     );
-    if (byName.size >= CACHED_NAMES_MAX) byName.clear();
     const subject = `${this.#prefix}.${role}.${name}.${operation}`;
     const byOperation = byName.get(name) ?? new Map<string, string>();
     byOperation.set(operation, subject);

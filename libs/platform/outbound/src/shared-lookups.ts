@@ -13,6 +13,7 @@
  */
 import type { LookupAddress } from 'node:dns';
 import { systemCodeOf } from '@kvstore/std';
+import { LRUCache } from 'lru-cache';
 
 export type Addresses = readonly [LookupAddress, ...LookupAddress[]];
 
@@ -42,8 +43,7 @@ const NAMES_MAX = 1_024;
 export class SharedLookups {
   readonly #lookUp: (name: string) => Promise<Addresses>;
   readonly #onEvent: ((event: NameEvent) => void) | undefined;
-  /** The least recently used name is first. */
-  readonly #names = new Map<string, NameState>();
+  readonly #names = new LRUCache<string, NameState>({ max: NAMES_MAX });
   /** The tail of the queue in which names that have timed out are retried (invariant 2). */
   #lastRetry: Promise<unknown> = Promise.resolve();
 
@@ -54,18 +54,10 @@ export class SharedLookups {
 
   /** Rejects with the resolver's error. */
   resolve(name: string): Promise<Addresses> {
-    const state = this.#markUsed(name);
+    const state = this.#names.get(name) ?? { hasTimedOut: false };
+    this.#names.set(name, state);
     state.result ??= this.#answerOrCached(name, state);
     return state.result;
-  }
-
-  /** Returns the name's state. A new name may evict the least recently used one. */
-  #markUsed(name: string): NameState {
-    const state = this.#names.get(name) ?? { hasTimedOut: false };
-    this.#names.delete(name);
-    if (this.#names.size >= NAMES_MAX) this.#names.delete(this.#names.keys().next().value ?? '');
-    this.#names.set(name, state);
-    return state;
   }
 
   /** Starts a look-up. If it is slow, resolves with the cached addresses while it continues. */

@@ -10,12 +10,14 @@
  */
 import type { LiveSession, OutcomeRoute } from '@kvstore/contract';
 import { decodeOutcomes } from '@kvstore/state-machine';
+import { LRUCache } from 'lru-cache';
 import type { Applied } from './applier.ts';
 
 const SESSIONS_MAX = 1_024;
 
 export class SessionNames {
-  readonly #known = new Map<number, LiveSession>();
+  /** Ended sessions stay until they are evicted. */
+  readonly #known = new LRUCache<number, LiveSession>({ max: SESSIONS_MAX });
 
   /**
    * Records the sessions of one entry's batches. `routes[i]` names the gateway of batch i. A route
@@ -43,9 +45,6 @@ export class SessionNames {
 
   #add(session: LiveSession): void {
     if (this.#known.get(session.id)?.gateway !== undefined) return;
-    // Ended sessions are never removed, so start over when the map is full. The names of live
-    // sessions are learned again from their next batches.
-    if (this.#known.size >= SESSIONS_MAX) this.#known.clear();
     this.#known.set(session.id, session);
   }
 }

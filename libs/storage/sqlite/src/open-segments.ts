@@ -3,7 +3,7 @@
  * an SQLite connection. When there are more than `max` files, or they use more than `bytesMax`, the
  * least recently read file is closed. Its next read opens it again.
  */
-import { assert } from '@kvstore/std';
+import { LRUCache } from 'lru-cache';
 
 export interface OpenSegment {
   readonly file: string;
@@ -16,11 +16,7 @@ export interface OpenSegment {
 }
 
 export class OpenSegments {
-  readonly #max: number;
-  readonly #bytesMax: number;
-  #bytes = 0;
-  /** The open segments, least recently read first. */
-  readonly #open = new Set<OpenSegment>();
+  readonly #open: LRUCache<OpenSegment, OpenSegment>;
   /**
    * All segments that the engine still uses, including those whose files were released to stay
    * within the limits.
@@ -28,12 +24,15 @@ export class OpenSegments {
   readonly #registered = new Set<OpenSegment>();
 
   constructor(max: number, bytesMax = Infinity) {
-    assert(
-      Number.isSafeInteger(max) && max > 0,
-      'the limit of open segments must be a positive integer',
-    );
-    this.#max = max;
-    this.#bytesMax = bytesMax;
+    const maxSize = Math.min(Math.floor(bytesMax), Number.MAX_SAFE_INTEGER);
+    this.#open = new LRUCache({
+      max,
+      maxSize,
+      sizeCalculation: ({ memoryBytes }) => Math.min(Math.ceil(memoryBytes) || 1, maxSize),
+      disposeAfter(segment, _key, reason) {
+        if (reason === 'evict') segment.release();
+      },
+    });
   }
 
   register(segment: OpenSegment): void {
@@ -42,10 +41,7 @@ export class OpenSegments {
 
   /** Called when an open segment is read. That segment stays open, however much memory it needs. */
   recordRead(segment: OpenSegment): void {
-    if (!this.#open.delete(segment)) this.#bytes += segment.memoryBytes;
-    this.#open.add(segment);
-    if (this.#open.size > this.#max) this.#closeOldest();
-    while (this.#bytes > this.#bytesMax && this.#open.size > 1) this.#closeOldest();
+    if (this.#open.get(segment) === undefined) this.#open.set(segment, segment);
   }
 
   /**
@@ -53,7 +49,7 @@ export class OpenSegments {
    * file may be opened again.
    */
   unregister(segment: OpenSegment): void {
-    if (this.#open.delete(segment)) this.#bytes -= segment.memoryBytes;
+    this.#open.delete(segment);
     this.#registered.delete(segment);
   }
 
@@ -63,14 +59,6 @@ export class OpenSegments {
 
   /** Closes all files, to free memory and descriptors. */
   releaseAll(): void {
-    while (this.#open.size > 0) this.#closeOldest();
-  }
-
-  #closeOldest(): void {
-    const [oldest] = this.#open;
-    if (oldest === undefined) return;
-    this.#open.delete(oldest);
-    this.#bytes -= oldest.memoryBytes;
-    oldest.release();
+    while (this.#open.size > 0) this.#open.pop();
   }
 }

@@ -1,5 +1,6 @@
 /** Converts local times in a zone to instants, using the time zone data of Node.js. */
 import { UsageError } from '@kvstore/config';
+import { LRUCache } from 'lru-cache';
 import { quoted } from '../quoted.ts';
 
 const DAY_MS = 86_400_000;
@@ -13,7 +14,7 @@ const ABBREVIATION = /^(?!UTC|GMT)[a-z]{2,3}T$/i;
 export class TimeZone {
   readonly #format: Intl.DateTimeFormat;
   /** Caches the offsets in force around each day, because `Intl` is too slow to call for each sample. */
-  readonly #offsets = new Map<number, readonly number[]>();
+  readonly #offsets = new LRUCache<number, readonly number[]>({ max: CACHED_DAYS_MAX });
 
   /** Throws `UsageError`. */
   constructor(timeZone: string) {
@@ -61,7 +62,6 @@ export class TimeZone {
     let offsets = this.#offsets.get(day);
     if (offsets === undefined) {
       offsets = [...new Set([day - 1, day + 2].map((each) => this.#offsetAt(each * DAY_MS)))];
-      if (this.#offsets.size === CACHED_DAYS_MAX) this.#offsets.clear();
       this.#offsets.set(day, offsets);
     }
     return offsets;

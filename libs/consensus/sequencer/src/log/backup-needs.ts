@@ -11,6 +11,7 @@
  *   2. The absent state never times out. Only a report or `release` ends it.
  */
 import { logIndex, type LogIndex } from '@kvstore/std';
+import { LRUCache } from 'lru-cache';
 
 /** Stores whether a backup service holds the log of this member. */
 export interface BackupHoldStore {
@@ -25,8 +26,10 @@ const SILENT_MS = 3_600_000;
 const SERVICES_MAX = 16;
 
 export class BackupNeeds {
-  /** The last report of each service, oldest first. */
-  readonly #reports = new Map<string, { readonly needs: LogIndex; readonly atMs: number }>();
+  /** The last report of each service. */
+  readonly #reports = new LRUCache<string, { readonly needs: LogIndex; readonly atMs: number }>({
+    max: SERVICES_MAX,
+  });
   /** Until this time, the whole log is held for a service whose position is unknown. */
   #holdAllUntilMs = -Infinity;
   /** When nothing holds the log, true means an absent service, and false means no service. */
@@ -70,11 +73,7 @@ export class BackupNeeds {
       return;
     }
     this.#holdAllUntilMs = -Infinity;
-    // Deleting and setting again moves the service to the end of the map's order.
-    this.#reports.delete(service);
     this.#reports.set(service, { needs: neededIndex, atMs: nowMs });
-    const [oldest = service] = this.#reports.keys();
-    if (this.#reports.size > SERVICES_MAX) this.#reports.delete(oldest);
   }
 
   /**
@@ -83,9 +82,8 @@ export class BackupNeeds {
    */
   lowestNeededIndex(nowMs: number): LogIndex | 'everything' | undefined {
     if (nowMs <= this.#holdAllUntilMs) return 'everything';
-    for (const [service, { atMs }] of this.#reports) {
-      if (nowMs - atMs > SILENT_MS) this.#reports.delete(service);
-    }
+    const silent = [...this.#reports].filter(([, { atMs }]) => nowMs - atMs > SILENT_MS);
+    for (const [service] of silent) this.#reports.delete(service);
     const needs = Array.from(this.#reports.values(), (each) => each.needs);
     return needs.length === 0 ? undefined : logIndex(Math.min(...needs));
   }

@@ -12,33 +12,24 @@ import {
   type GatewayClaim,
   type StatusRequest,
 } from '@kvstore/contract';
+import { LRUCache } from 'lru-cache';
 
 /** Above this limit, the claims that were sent least recently are dropped. */
 const CLAIMS_MAX = 1_024;
 
 export class GatewayBoard {
-  readonly #bySession = new Map<number, GatewayClaim>();
+  readonly #bySession = new LRUCache<number, GatewayClaim>({ max: CLAIMS_MAX });
 
   /**
    * Records the claim of the asking gateway. Returns the status with all claims, and with the
    * feature level that this build supports (`knows`).
    */
   answer({ gateway }: StatusRequest, status: ConsensusStatus): ConsensusStatus {
-    if (gateway !== undefined) this.#recordClaim(gateway);
-    return { ...status, knows: FEATURE_LEVEL, gateways: [...this.#bySession.values()] };
-  }
-
-  /**
-   * Stores the claim, and drops the oldest one if there are too many. A `Map` keeps insertion
-   * order, so deleting and setting a claim moves it to the end, and the first key is the oldest.
-   */
-  #recordClaim(gateway: GatewayClaim): void {
-    this.#bySession.delete(gateway.session);
-    this.#bySession.set(gateway.session, gateway);
-    if (this.#bySession.size <= CLAIMS_MAX) return;
-    for (const oldest of this.#bySession.keys()) {
-      this.#bySession.delete(oldest);
-      return;
-    }
+    if (gateway !== undefined) this.#bySession.set(gateway.session, gateway);
+    return {
+      ...status,
+      knows: FEATURE_LEVEL,
+      gateways: [...this.#bySession.values()].toReversed(),
+    };
   }
 }

@@ -3,18 +3,18 @@
  * sent before a restart or by a process that runs on an old copy of the disk.
  */
 import type { Sender } from '@kvstore/contract';
+import { LRUCache } from 'lru-cache';
 
 /** The maximum number of tracked senders. Exceeds the number of current and removed members combined. */
 const NAMES_MAX = 512;
 
 export class FormerStarts {
-  readonly #newest = new Map<string, number>();
+  readonly #newest = new LRUCache<string, number>({ max: NAMES_MAX });
 
   /** Whether a later start of this sender is already known. If not, records this start. */
   isFromEarlierStart({ name, incarnation }: Sender): boolean {
     const newest = this.#newest.get(name);
     if (newest !== undefined && incarnation < newest) return true;
-    if (newest === undefined && this.#newest.size >= NAMES_MAX) this.#newest.clear();
     if (incarnation !== newest) this.#newest.set(name, incarnation);
     return false;
   }

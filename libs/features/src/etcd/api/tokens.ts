@@ -25,6 +25,7 @@ import {
   type LdapSession,
 } from '@kvstore/service';
 import { crash } from '@kvstore/std';
+import { LRUCache } from 'lru-cache';
 import type { AuthenticateRequest } from './messages.ts';
 
 const LIFETIME_MS = 3_600_000;
@@ -67,8 +68,12 @@ export type LoginProof =
 export class EtcdTokens {
   /** The second secret is accepted during a rotation. */
   readonly #secrets: readonly [Uint8Array, Uint8Array?];
-  /** The decrypted tokens in order of expiry, which is also the order of their last use. */
-  readonly #cache = new Map<string, DecryptedToken>();
+  readonly #cache = new LRUCache<string, DecryptedToken>({
+    maxSize: CACHED_TOKENS_MAX,
+    sizeCalculation: () => 1,
+    ttl: LIFETIME_MS,
+    ttlAutopurge: true,
+  });
   readonly #threadChannel: ThreadChannel<TokenUse> | undefined;
 
   constructor(secret: FrameSecret, thread?: GatewayThread) {
@@ -119,21 +124,11 @@ export class EtcdTokens {
     const expiryMs = nowMs + LIFETIME_MS;
     const shouldBroadcast = expiryMs - sharedExpiryMs >= BROADCAST_INTERVAL_MS;
     if (shouldBroadcast) this.#threadChannel?.askOthers({ token, atMs: nowMs }).catch(crash);
-    // Delete first, so that the token moves to the end, and the map stays in order of expiry.
-    this.#cache.delete(token);
     this.#cache.set(token, {
       authorization,
       expiresAtMs: expiryMs,
       sharedExpiryMs: shouldBroadcast ? expiryMs : sharedExpiryMs,
     });
-    this.#evictExpiredAndSurplus(nowMs);
-  }
-
-  #evictExpiredAndSurplus(nowMs: number): void {
-    for (const [oldest, { expiresAtMs }] of this.#cache) {
-      if (expiresAtMs > nowMs && this.#cache.size <= CACHED_TOKENS_MAX) break;
-      this.#cache.delete(oldest);
-    }
   }
 
   #decrypt(token: string, secret: Uint8Array): DecryptedToken | undefined {

@@ -13,6 +13,7 @@ import {
   type StoredRecord,
 } from '@kvstore/state-machine';
 import { assert, sharesPrefix } from '@kvstore/std';
+import { LRUCache } from 'lru-cache';
 import { TermReader } from '../apply/terms.ts';
 import { readIndexPage, checkValues, validatedIndexName } from './index-lookup.ts';
 
@@ -20,11 +21,10 @@ const CACHED_INDEXES_MAX = 64;
 
 export function liveQueryResolver(): LiveQueryResolver {
   /** Lets all watches of an index share one decoded definition and one `TermReader`. */
-  const cache = new Map<string, ReadyIndex>();
+  const cache = new LRUCache<string, ReadyIndex>({ max: CACHED_INDEXES_MAX });
   const indexOf = (build: IndexBuild, isDescending: boolean): ReadyIndex => {
     const id = `${build.namespace} ${build.name} ${build.readyAt} ${isDescending} ${Buffer.from(build.body).toString('base64')}`;
     const index = cache.get(id) ?? new ReadyIndex(id, build, isDescending);
-    if (cache.size === CACHED_INDEXES_MAX) cache.clear();
     cache.set(id, index);
     return index;
   };

@@ -8,6 +8,7 @@
 // that load would break it permanently.
 import { performance } from 'node:perf_hooks';
 import { parentPort, resourceLimits } from 'node:worker_threads';
+import { LRUCache } from 'lru-cache';
 import { type Compiled, compileStored, type Validate } from './compile.ts';
 import { readJson } from './json.ts';
 import type { SchemaSource, Task, ValidateReply, ValidateTask, VetReply, VetTask } from './task.ts';
@@ -24,11 +25,13 @@ const VET_MS = 4_000;
 const CACHED_CHARACTERS_PER_HEAP_MIB = 8 * 1024;
 /** Limits the total text length of the cached schemas. Their compiled code is many times as large. */
 const COMPILED_CHARACTERS_MAX =
-  CACHED_CHARACTERS_PER_HEAP_MIB * (resourceLimits.maxOldGenerationSizeMb ?? 0);
+  CACHED_CHARACTERS_PER_HEAP_MIB * (resourceLimits.maxOldGenerationSizeMb ?? 1);
 
-/** A cache of compiled schemas, least recently used first. */
-const compiledCache = new Map<string, Compiled>();
-let compiledCharacters = 0;
+const compiledCache = new LRUCache<string, Compiled>({
+  maxSize: COMPILED_CHARACTERS_MAX,
+  // A schema above the limit displaces all others, so that it is not compiled for every value.
+  sizeCalculation: ({ characters }) => Math.min(characters, COMPILED_CHARACTERS_MAX),
+});
 
 parentPort?.on('message', (task: Task) => {
   parentPort?.postMessage(task.kind === 'vet' ? vetWithTimeout(task) : validate(task), []);
@@ -79,15 +82,6 @@ function vetWithTimeout(task: VetTask): VetReply | 'starved' {
 function compiledFor(source: SchemaSource): Validate {
   const key = `${source.dialect} ${source.schema}`;
   const found = compiledCache.get(key) ?? compileStored(source);
-  // A cached schema is deleted here and set again below, which makes it the most recently used.
-  // Only a new schema adds to the total size.
-  const wasCached = compiledCache.delete(key);
-  if (!wasCached) compiledCharacters += found.characters;
-  for (const [oldest, { characters }] of compiledCache) {
-    if (compiledCharacters <= COMPILED_CHARACTERS_MAX) break;
-    compiledCache.delete(oldest);
-    compiledCharacters -= characters;
-  }
   compiledCache.set(key, found);
   return found.validate;
 }

@@ -16,8 +16,8 @@
  * refill with time and with real requests, and an empty one is a connection error.
  */
 import { InFlightMap } from '@kvstore/std';
+import { LRUCache } from 'lru-cache';
 import type { HeaderField } from '../hpack/static-table.ts';
-import { ClosedStreams } from './closed-streams.ts';
 import { HeaderBlock } from './header-block.ts';
 import { firstWindowOf, type Http2Limits } from './limits.ts';
 import type { Output } from './output.ts';
@@ -42,6 +42,8 @@ export interface RequestHandler<Request> {
 
 /** Each new stream refunds this many tokens to the budget of useless frames. */
 const USELESS_FRAMES_PER_STREAM = 2;
+/** Older streams that ended early are treated like any other closed stream. */
+const ENDED_EARLY_MAX = 2_048;
 const STREAM_ID_MAX = 0x7fff_ffff;
 /** The priority fields: 4 bytes of stream dependency, and 1 of weight. */
 const PRIORITY_BYTES = 5;
@@ -64,7 +66,10 @@ export class Http2Connection<Request = unknown> implements SenderHost {
    * Recent streams that this side ended while the peer was still sending. Late frames on them are
    * not an error.
    */
-  readonly #endedEarly = new ClosedStreams();
+  readonly #endedEarly = new LRUCache<number, true>({
+    maxSize: ENDED_EARLY_MAX,
+    sizeCalculation: () => 1,
+  });
   readonly #resetBudget: TokenBucket;
   readonly #uselessFrameBudget: TokenBucket;
   readonly #onPingAck: (payload: Buffer) => void;
@@ -181,7 +186,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   onLocalEnd(stream: Http2Stream): void {
     this.#answeredSinceReset++;
     if (stream.remoteOpen) {
-      this.#endedEarly.add(stream.id);
+      this.#endedEarly.set(stream.id, true);
       this.#writeReset(stream.id, ErrorCode.noError);
     }
     this.#closeStream(stream);
@@ -195,7 +200,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   }
 
   resetStream(stream: Http2Stream, code: ErrorCode): void {
-    if (stream.remoteOpen) this.#endedEarly.add(stream.id);
+    if (stream.remoteOpen) this.#endedEarly.set(stream.id, true);
     this.#writeReset(stream.id, code);
     this.#dropStream(stream);
   }
@@ -353,7 +358,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
 
   #resetUnopened(id: number, endsStream: boolean, code: ErrorCode): void {
     this.#chargeReset();
-    if (!endsStream) this.#endedEarly.add(id);
+    if (!endsStream) this.#endedEarly.set(id, true);
     this.#writeReset(id, code);
   }
 

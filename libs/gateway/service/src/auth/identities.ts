@@ -27,6 +27,7 @@ import { failure, type Failure, isFailure } from '@kvstore/contract';
 import type { Claims } from '@kvstore/identity';
 import { claimsOfToken } from '@kvstore/identity/token-claims';
 import { crash, foldUsername, isUsername } from '@kvstore/std';
+import { LRUCache } from 'lru-cache';
 import type { Access } from '../access/access.ts';
 import type { AuthMethod, User as StoredUser } from '../access/access-document.ts';
 import { claimsOfJwt, claimsOfName, NO_CLAIMS } from '../access/rights/claims.ts';
@@ -170,11 +171,11 @@ export class Identities {
   /** The credentials of the entries that are not pinned, oldest first. */
   readonly #evictable = new Set<string>();
   /**
-   * Keyed by credentials, oldest first. Separate from `#logins` because of invariant 4. Credentials
+   * Keyed by credentials. Separate from `#logins` because of invariant 4. Credentials
    * can be in both maps, if an outage has prevented a repeated check. New requests then get the
    * refusal, while open watches continue.
    */
-  readonly #refusals = new Map<string, CachedRefusal>();
+  readonly #refusals = new LRUCache<string, CachedRefusal>({ max: REFUSALS_MAX });
   readonly #pendingChecks = new Map<string, Promise<void>>();
   readonly #onRevoked: () => void;
 
@@ -268,10 +269,7 @@ export class Identities {
     if (refusal.code === 'UNAUTHENTICATED' && this.#logins.has(credentials)) {
       this.#revokeAndNotify(credentials, refusal);
     }
-    this.#refusals.delete(credentials);
     this.#refusals.set(credentials, { answer: refusal, freshUntilMs });
-    const [oldest] = this.#refusals.keys();
-    if (oldest !== undefined && this.#refusals.size > REFUSALS_MAX) this.#refusals.delete(oldest);
   }
 
   #cacheCaller(

@@ -11,15 +11,22 @@
  */
 import { hash } from 'node:crypto';
 import { isFailure } from '@kvstore/contract';
+import { LRUCache } from 'lru-cache';
 
 const ENTRIES_MAX = 10_000;
 /** Equal to the time for which each thread caches a refusal. */
 const REFUSAL_MS = 1_000;
 
 export class LoginHistory {
-  /** The time of each login's last check, keyed by its digest, oldest first. */
-  readonly #accepted = new Map<string, number>();
-  readonly #rejected = new Map<string, number>();
+  /** The time of each login's last check, keyed by its digest. */
+  readonly #accepted = new LRUCache<string, number>({
+    maxSize: ENTRIES_MAX,
+    sizeCalculation: () => 1,
+  });
+  readonly #rejected = new LRUCache<string, number>({
+    maxSize: ENTRIES_MAX,
+    sizeCalculation: () => 1,
+  });
 
   /**
    * Calls `verify` and records its answer, which is `false` for a wrong password. A login that was
@@ -41,8 +48,6 @@ export class LoginHistory {
     this.#rejected.delete(digest);
     const results = answer === false ? this.#rejected : this.#accepted;
     results.set(digest, performance.now());
-    const [oldest = digest] = results.keys();
-    if (results.size > ENTRIES_MAX) results.delete(oldest);
     return answer;
   }
 }

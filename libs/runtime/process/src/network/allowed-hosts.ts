@@ -10,6 +10,7 @@ import { hostname } from 'node:os';
 import type { Config } from '@kvstore/config';
 import { failure, type Failure } from '@kvstore/contract';
 import { withoutBrackets } from '@kvstore/std';
+import { LRUCache } from 'lru-cache';
 
 const HOST_AND_PORT = /^([\w.-]+?|\[[^\]]+\])\.?(?::\d*)?$/;
 /** No top-level domain has an underscore, but a Compose network does: `gateway-1.kvstore_default`. */
@@ -26,7 +27,7 @@ export class AllowedHosts {
   readonly #names: readonly string[];
   readonly #isCertified: (name: string) => boolean;
   /** The `Host` values that have passed, so that a request costs one lookup. */
-  readonly #remembered = new Set<string>();
+  readonly #remembered = new LRUCache<string, true>({ max: REMEMBERED_MAX });
 
   /**
    * Besides `allowed_hosts`, the names that the process advertises pass. `isCertified` tells
@@ -46,8 +47,7 @@ export class AllowedHosts {
     if (host === undefined || this.#remembered.has(host)) return true;
     const name = nameOf(host);
     if (name === undefined || !this.#allowsName(name)) return false;
-    if (this.#remembered.size === REMEMBERED_MAX) this.#remembered.clear();
-    this.#remembered.add(host);
+    this.#remembered.set(host, true);
     return true;
   }
 

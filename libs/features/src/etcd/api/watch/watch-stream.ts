@@ -22,6 +22,7 @@ import { errorRow, type Failure, failure, isFailure, Limits } from '@kvstore/con
 import type { WatchMemory, WatchOutput } from '@kvstore/service';
 import type { Change } from '@kvstore/state-machine';
 import { Backoff, compareBytes, crash, prefixEnd, type Revision } from '@kvstore/std';
+import { LRUCache } from 'lru-cache';
 import { Outbox, type OutboxLimits, type Recipient } from './outbox.ts';
 import {
   type CreateRequest,
@@ -61,10 +62,13 @@ export class WatchStream {
   readonly #failureOf: (error: unknown) => Failure;
   readonly #watches = new Map<bigint, StreamWatch>();
   /**
-   * The ids of watches that the server has canceled, oldest first. As in etcd, such an id stays
+   * The ids of watches that the server has canceled. As in etcd, such an id stays
    * taken until the client cancels the watch too. Only the newest `RETIRED_IDS_MAX` are kept.
    */
-  readonly #retiredIds = new Set<bigint>();
+  readonly #retiredIds = new LRUCache<bigint, true>({
+    maxSize: RETIRED_IDS_MAX,
+    sizeCalculation: () => 1,
+  });
   readonly #paused = new Set<StreamWatch>();
   #nextId = 0n;
   /** The highest revision of the store that this stream has seen. */
@@ -389,10 +393,7 @@ export class WatchStream {
     // The client may already have canceled the watch, and even reused its id.
     if (this.#watches.get(watch.id) !== watch) return;
     this.#watches.delete(watch.id);
-    this.#retiredIds.add(watch.id);
-    const [first] = this.#retiredIds;
-    if (this.#retiredIds.size > RETIRED_IDS_MAX && first !== undefined)
-      this.#retiredIds.delete(first);
+    this.#retiredIds.set(watch.id, true);
   }
 
   #closeStoreWatch(watch: StreamWatch): void {
