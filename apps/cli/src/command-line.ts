@@ -2,6 +2,7 @@
 import { UsageError } from '@kvstore/config';
 import { CommandError } from './command-error.ts';
 import { KvError } from '@kvstore/client';
+import { textTable } from '@kvstore/std';
 import { type ClientCommand, runClientCommand, summaryOf } from './client/client-command.ts';
 import { allClientCommands, clientCommandOf } from './client/client-commands.ts';
 import { completion } from './client/completion.ts';
@@ -112,12 +113,8 @@ function showGroup(
   commands: readonly ClientCommand[],
   [subcommand]: readonly string[],
 ): void {
-  const width = Math.max(...commands.map(({ name, usage }) => name.length + usage.length)) + 3;
-  const lines = commands.map((command) => {
-    const usage = `${command.name} ${command.usage}`;
-    return `  kvstore ${usage.padEnd(width)}${summaryOf(command)}\n`;
-  });
-  const list = lines.join('') + (group in SEE_ALSO ? `\n${SEE_ALSO[group]}` : '');
+  const rows = commands.map((each) => [`  kvstore ${each.name} ${each.usage}`, summaryOf(each)]);
+  const list = textTable(rows) + (group in SEE_ALSO ? `\n${SEE_ALSO[group]}` : '');
   if (subcommand === '--help' || subcommand === '-h') {
     const usage = `Usage: kvstore ${group} SUBCOMMAND [options]`;
     const more = `kvstore ${group} SUBCOMMAND --help lists its options.`;

@@ -12,6 +12,7 @@ import {
   UsageError,
   wrapText,
 } from '@kvstore/config';
+import { textTable } from '@kvstore/std';
 import { warnOfInvalidVariables } from '../invalid-utf8.ts';
 import { securityOf, webSocketWith } from './security.ts';
 import { refuseUnusedCredentials, SESSION_OPTIONS, Session } from './session.ts';
@@ -96,7 +97,7 @@ export function helpOf(command: ClientCommand, allCommands: readonly ClientComma
     ...wrapText(description),
     ...(details === undefined ? [] : ['', ...wrapText(details)]),
     '',
-    ...optionLinesOf(command),
+    optionTableOf(command).trimEnd(),
     ...(seeAlso === '' ? [] : ['', ...wrapText(`See also: ${seeAlso}`)]),
     '',
   ].join('\n');
@@ -109,7 +110,7 @@ function usageLineOf({ name, usage }: ClientCommand): string {
   return `Usage: kvstore ${words} [options]`;
 }
 
-function optionLinesOf(command: ClientCommand): string[] {
+function optionTableOf(command: ClientCommand): string {
   const { options = {}, namespaceHelp } = command;
   const { namespace: _, ...withoutNamespace } = SESSION_OPTIONS;
   const showsNamespace = acceptsNamespaceOption(command) && !('only-namespace' in options);
@@ -118,11 +119,10 @@ function optionLinesOf(command: ClientCommand): string[] {
     ([option, { value, short, text = '' }]) => {
       const names = short === undefined ? `--${option}` : `-${short}, --${option}`;
       const help = option === 'namespace' ? (namespaceHelp ?? text) : text;
-      return [value === undefined ? names : `${names} ${value}`, help] as const;
+      return [`  ${value === undefined ? names : `${names} ${value}`}`, help];
     },
   );
-  const width = Math.max(...rows.map(([names]) => names.length)) + 2;
-  return rows.map(([names, text]) => `  ${names.padEnd(width)}${text}`);
+  return textTable(rows);
 }
 
 export async function runClientCommand(

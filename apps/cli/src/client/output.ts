@@ -119,11 +119,8 @@ export class Output {
     if (this.isJson) return this.printJson(reply);
     const flat = flattened(reply);
     const plainFields = Object.entries(flat).filter(([, value]) => !isTable(value));
-    const width = Math.max(...plainFields.map(([name]) => name.length));
     await this.write(
-      plainFields
-        .map(([name, value]) => `${escapeControls(name).padEnd(width)}  ${cellOf(value)}\n`)
-        .join(''),
+      textTable(plainFields.map(([name, value]) => [escapeControls(name), cellOf(value)])),
     );
     for (const [name, value] of Object.entries(flat)) {
       if (isTable(value)) await this.#table(name, value);

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { asksForHelp, checkPositionals, readArguments, UsageError } from '@kvstore/config';
-import { nearestName } from '@kvstore/std';
+import { nearestName, textTable } from '@kvstore/std';
 import { CommandError } from '../command-error.ts';
 
 const HELP = `Usage: kvstore docs [PAGE]
@@ -43,13 +43,11 @@ function manualFolder(): string {
 }
 
 function contents(folder: string): string {
-  const names = listedNames(folder);
-  const width = Math.max(...names.map((name) => name.length)) + 2;
-  const lines = names.map((name) => {
+  const rows = listedNames(folder).map((name) => {
     const [, title = ''] = /^# (.*)/m.exec(readPage(folder, name)) ?? [];
-    return `  ${name.padEnd(width)}${title}\n`;
+    return [`  ${name}`, title];
   });
-  return `The manual is in ${folder}. kvstore docs PAGE prints a page.\n\n${lines.join('')}`;
+  return `The manual is in ${folder}. kvstore docs PAGE prints a page.\n\n${textTable(rows)}`;
 }
 
 /**

@@ -1,5 +1,5 @@
 /** The output of `--help`. */
-import { programLine } from '@kvstore/std';
+import { programLine, textTable } from '@kvstore/std';
 import { defaultLayout, type Environment } from './arguments.ts';
 
 const COMMANDS = [
@@ -23,13 +23,11 @@ const COMMANDS = [
 ] as const;
 
 export function helpOf(env: Environment): string {
-  const lines = COMMANDS.map(([words, description]) => [
+  const rows = COMMANDS.map(([words, description]) => [
     programLine(env, 'cluster', words),
     description,
   ]);
-  const width = Math.max(...lines.map(([line = '']) => line.length)) + 3;
-  return `${lines.map(([line = '', description]) => line.padEnd(width) + description).join('\n')}
-
+  return `${textTable(rows)}
   --layout L        services: gateway, consensus and storage run as separate processes; nodes: one process
                     per node, with lower latency for a single client. Both use the same data (${defaultLayout(env)})
   --nodes N         number of members: 1, 3, 5 or 7 (3)
