@@ -259,7 +259,12 @@ function serveBehindTls(tls: GatewayTls, http: HttpApp, grpc: GrpcServer): void 
         if (protocol === 'h2') grpc.accept(socket);
         else serve(socket);
       },
-      ({ detail }) => closingResponse(failure('UNAUTHENTICATED', `TLS: ${detail}.`)),
+      ({ detail }) =>
+        closingResponse(
+          failure('UNAUTHENTICATED', `TLS: ${detail}.`, {
+            extra: { reason: 'client-certificate' },
+          }),
+        ),
     ),
   );
 }

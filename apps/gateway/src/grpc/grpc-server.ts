@@ -10,7 +10,8 @@ import { operationNames, operationOf, streamOf } from '@kvstore/api';
 import { type Metadata, RpcServer, type Status } from '@kvstore/grpc';
 import { listenError } from '@kvstore/lifecycle';
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
-import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
+import { RELEASE_HEADER, REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
+import { version } from '@kvstore/process';
 import { type Service, STORE_ID_HEADER } from '@kvstore/service';
 import type { TlsListener } from '@kvstore/tls';
 import type { TrustedProxies } from '../proxy/trusted-proxies.ts';
@@ -70,7 +71,10 @@ export class GrpcServer {
     this.#server.serverStream(streamOf('Watch').path, watchMethod(service));
     this.#health.addTo(this.#server, () => {
       const { ownAndRelatedIds } = service.storeIdentity;
-      return ownAndRelatedIds === undefined ? undefined : { [STORE_ID_HEADER]: ownAndRelatedIds };
+      return {
+        [RELEASE_HEADER]: version,
+        ...(ownAndRelatedIds !== undefined && { [STORE_ID_HEADER]: ownAndRelatedIds }),
+      };
     });
     serveReflection(this.#server, [SERVICE_NAME, HEALTH_SERVICE]);
   }

@@ -13,7 +13,13 @@ export { closingResponse } from './http/client-error.ts';
 export type { HttpLimits } from './http/http-limits.ts';
 export type { HttpReply, HttpRequest } from './http/http-types.ts';
 export type { UpgradeHandler } from './http/web-sockets.ts';
-export { problemResponse, ProblemException, problemOf, writeProblem } from './http/problem.ts';
+export {
+  problemResponse,
+  ProblemException,
+  problemOf,
+  RELEASE_HEADER,
+  writeProblem,
+} from './http/problem.ts';
 export type { Problem, ProblemHeaders } from './http/problem.ts';
 export { REQUEST_ID_HEADER, requestIdOf } from './http/request-id.ts';
 export type { HotRoutes } from './http/hot-routes.ts';

@@ -27,7 +27,7 @@ const METHODS = 'GET, HEAD, PUT, POST, PATCH, DELETE';
 const ALLOWED_HEADERS =
   '*, Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, KV-Retry-Age, KV-Store-Id, Last-Event-ID, X-Request-Id';
 const EXPOSED_HEADERS =
-  '*, ETag, KV-Revision, KV-Version, KV-Create-Revision, KV-Mod-Revision, KV-Created-At, KV-Expires-At, KV-Checksum, KV-Consistency, KV-Mirror-Age, KV-Store-Id, Retry-After, X-Request-Id';
+  '*, ETag, KV-Revision, KV-Version, KV-Create-Revision, KV-Mod-Revision, KV-Created-At, KV-Expires-At, KV-Checksum, KV-Consistency, KV-Mirror-Age, KV-Release, KV-Store-Id, Retry-After, X-Request-Id';
 const PREFLIGHT_SECONDS = '600';
 
 /** Header fields as alternating names and values. */

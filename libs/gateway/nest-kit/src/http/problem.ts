@@ -11,9 +11,13 @@ import {
   FailureException,
   type JsonValue,
 } from '@kvstore/contract';
+import { version } from '@kvstore/process';
 import { REQUEST_ID_HEADER } from './request-id.ts';
 
 export const PROBLEM_TYPE = 'application/problem+json';
+
+/** Tells a client whether it was refused by a gateway that is older than itself. */
+export const RELEASE_HEADER = 'kv-release';
 
 export interface Problem {
   readonly type: string;
@@ -54,6 +58,7 @@ export function problemResponse(
     'cache-control': 'no-store',
     'x-content-type-options': 'nosniff',
     [REQUEST_ID_HEADER]: requestId,
+    [RELEASE_HEADER]: version,
   };
   const retryAfter = retryAfterSeconds(failure);
   if (retryAfter !== undefined) headers['retry-after'] = retryAfter;
