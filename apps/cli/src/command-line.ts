@@ -143,9 +143,6 @@ function wantsJson(argv: readonly string[]): boolean {
   );
 }
 
-/** The error that a plain HTTP request gets from a TLS port. */
-const PLAIN_HTTP_RESET = /from http:.*ECONNRESET/;
-
 function reportError(error: unknown, command: string | undefined, isJson: boolean): void {
   const exitCode = exitCodeOf(error);
   process.exitCode = exitCode;
@@ -171,20 +168,21 @@ function hintsFor(error: unknown, command: string | undefined, exitCode: number)
   }
   // An error with a request id comes from a gateway, and names the cause itself.
   if (error instanceof KvError && exitCode === ExitCode.noServer && error.requestId === undefined) {
-    const tlsHint = PLAIN_HTTP_RESET.test(error.message)
-      ? ', with https:// where the store has TLS'
-      : '';
+    const tlsHint = isReset(error) ? ', with https:// where the store has TLS' : '';
     hints.push(`--endpoints or KVSTORE_ENDPOINTS name the gateways${tlsHint}`);
-  }
-  if (KvError.is(error, 'ROUTE_NOT_FOUND')) {
-    hints.push('The store may be older than this command: `kvstore status` shows its version');
   }
   if (KvError.is(error, 'UNAUTHENTICATED')) {
     hints.push(
-      error.message.startsWith('TLS: ')
+      error.reason === 'client-certificate'
         ? 'Pass your certificate with --cert-file and --key-file'
         : 'Log in with --user and --password-file, or pass a token with --token-file or KVSTORE_TOKEN_FILE',
     );
   }
   return hints;
+}
+
+/** A TLS port resets the connection of a plain HTTP request. */
+function isReset(error: unknown): boolean {
+  const { code, cause } = error as NodeJS.ErrnoException;
+  return code === 'ECONNRESET' || (cause !== undefined && isReset(cause));
 }

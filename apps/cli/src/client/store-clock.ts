@@ -2,10 +2,10 @@
  * The store's clock, which determines when keys expire. The time is fetched once, on first use, and
  * then advanced with the local monotonic clock.
  */
-import { type KvClient, KvError } from '@kvstore/client';
+import type { KvClient } from '@kvstore/client';
 
 export class StoreClock {
-  /** Whether this machine's clock was used instead, as in a dry run or with a gateway older than 0.4.0. */
+  /** Whether this machine's clock was used instead, as in a dry run. */
   isLocal = false;
   readonly #kv: KvClient | undefined;
   #offsetMs: Promise<number> | undefined;
@@ -22,10 +22,7 @@ export class StoreClock {
   }
 
   async #fetchOffset(): Promise<number> {
-    const reply = await this.#kv?.call('WhoAmI', {}).catch((error: unknown) => {
-      if (KvError.is(error, 'ROUTE_NOT_FOUND')) return undefined;
-      throw error;
-    });
+    const reply = await this.#kv?.call('WhoAmI', {});
     this.isLocal = !reply?.time;
     return new Date(reply?.time ?? Date.now()).getTime() - performance.now();
   }

@@ -143,7 +143,7 @@ async function listRanges({ output }: Session, status: ServiceStatus): Promise<v
     withUnknownRanges.trouble ?? {
       code: 'UNAVAILABLE',
       message: `the ranges of ${withUnknownRanges.target} are not known yet`,
-      remedy: 'Retry in a minute, and upgrade the backup service if it is older than this command',
+      remedy: 'Retry in a minute',
     },
   );
 }
@@ -181,7 +181,7 @@ async function verifyAll(session: Session): Promise<void> {
   const before = healthOfDestinations(await fetchStatus(session));
   if (before.length === 0) {
     throw new CommandError(
-      'the backup service does not verify its destinations. Set backup_verify to true, and upgrade the service if it is older than this command',
+      'the backup service does not verify its destinations. Set backup_verify to true',
       ExitCode.failed,
       'INVALID_SETTINGS',
     );

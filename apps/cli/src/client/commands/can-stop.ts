@@ -1,16 +1,13 @@
 /** `member can-stop`: reports by exit code whether the cluster stays available without a node. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { type KvClient, KvError, millisecondsOf } from '@kvstore/client';
-import { checkStop, type StopVerdict } from '@kvstore/contract';
-import { CommandError } from '../../command-error.ts';
+import { type KvClient, millisecondsOf } from '@kvstore/client';
+import type { StopVerdict } from '@kvstore/contract';
 import type { ClientCommand } from '../client-command.ts';
 import { ExitCode, exitCodeOf } from '../exit-codes.ts';
 import { durationOf } from '../session.ts';
 import { localMember } from './local-member.ts';
 
 const RETRY_MS = 1_000;
-const OLD_GATEWAY_WARNING =
-  'The gateway is older than 0.4.0 and makes no test write. In an idle cluster, a disk that has stalled in the last 20 s may be missed.';
 
 export const canStop: ClientCommand = {
   name: 'member can-stop',
@@ -57,30 +54,6 @@ async function pollUntilCanStop(
 }
 
 async function fetchVerdict(kv: KvClient, node: string): Promise<StopVerdict> {
-  try {
-    const reply = await kv.call('MemberCanStop', { node });
-    return { can_stop: false, reasons: [], warnings: [], ...reply };
-  } catch (error) {
-    if (!KvError.is(error, 'ROUTE_NOT_FOUND')) throw error;
-    return verdictWithOldGateway(kv, node);
-  }
-}
-
-/**
- * An old gateway lacks `MemberCanStop`, so the verdict is computed here, from the member list and
- * the status.
- */
-async function verdictWithOldGateway(kv: KvClient, node: string): Promise<StopVerdict> {
-  const listed = await kv.call('MemberList', {}).catch((error: unknown) => {
-    if (KvError.is(error, 'NO_LEADER')) return undefined;
-    throw error;
-  });
-  const status = () => kv.call('Status', {});
-  const verdict = await checkStop(node, { list: listed?.members, status, pause });
-  if (verdict === undefined) {
-    throw new CommandError(`${node} is not a member: see kvstore member list`, ExitCode.usage);
-  }
-  return verdict.can_stop
-    ? { ...verdict, warnings: [...verdict.warnings, OLD_GATEWAY_WARNING] }
-    : verdict;
+  const reply = await kv.call('MemberCanStop', { node });
+  return { can_stop: false, reasons: [], warnings: [], ...reply };
 }

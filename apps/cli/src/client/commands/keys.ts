@@ -15,7 +15,6 @@ import type { Row } from '../output.ts';
 import { failAfter, throwIfAnyFailed } from '../partial-failure.ts';
 import { CONSISTENCY_OPTION, durationOf } from '../session.ts';
 import { validatedJson, decompressedStream, readValue, VALUE_HELP } from '../values.ts';
-import { lacksMergePatch } from './earlier-release.ts';
 import { type TypedValue, withKeptType } from './kept-type.ts';
 
 const VERSION_CONDITIONS: Options = {
@@ -214,8 +213,6 @@ const patch: ClientCommand = {
   details:
     'JSON is a merge patch (RFC 7396), - for standard input or @FILE. Objects are merged, and null removes a member. Example:\n' +
     `kvstore patch users/1 '{"theme": "dark", "trial": null}'`,
-  // There is no --ttl. Given both a patch and a TTL, a gateway of version 0.2.0 would set the TTL,
-  // ignore the patch, and report success.
   options: VERSION_CONDITIONS,
   async run({ kv, output }, given) {
     const [key = '', word = ''] = given.words;
@@ -230,17 +227,10 @@ const patch: ClientCommand = {
         },
       }),
     };
-    const { version, revision } = await kv.call('Patch', request).catch(explainOldGateway);
+    const { version, revision } = await kv.call('Patch', request);
     await output.printRows([{ key, version, revision }]);
   },
 };
-
-function explainOldGateway(error: unknown): never {
-  if (!lacksMergePatch(error)) throw error;
-  throw new CommandError(
-    'nothing was changed: this gateway is too old for merge patches. Upgrade the whole cluster first',
-  );
-}
 
 const del: ClientCommand = {
   name: 'del',

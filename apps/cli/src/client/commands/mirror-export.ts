@@ -35,17 +35,15 @@ export async function* changesFrom(kv: KvClient, from: number): AsyncGenerator<R
 }
 
 /**
- * Fetches the value if the feed's page omitted it: from a listing, or by asking the feed for that
- * one change with `large_value`. `after` is the feed's cursor just before the change.
+ * Fetches the value if the feed's page omitted it, by asking for that one change with `large_value`.
+ * `after` is the feed's cursor just before the change.
  */
 async function withLargeValue(kv: KvClient, change: Change, after: string): Promise<Row> {
   const { omitted_bytes: omitted, ...others } = change;
   if (!omitted) return others;
-  // Prefer a listing, because older gateways cannot serve large values from the change feed. A
-  // binary key cannot be named in a listing, so it needs the feed.
-  const fetched = await (change.key_base64
-    ? readValueFromFeed(kv, change, after)
-    : readValueFromListing(kv, change));
+  const request = { ...ALL_NAMESPACES, after, limit: 1, large_value: true };
+  const { changes = [] } = await kv.call('Changes', request);
+  const fetched = changes.find(({ id, omitted_bytes }) => id === change.id && !omitted_bytes);
   if (fetched === undefined) {
     throw new CommandError(
       `the value of ${JSON.stringify(change.key)} at revision ${change.mod_revision} cannot be read`,
@@ -53,26 +51,6 @@ async function withLargeValue(kv: KvClient, change: Change, after: string): Prom
   }
   const { value, encoding, content_encoding } = fetched;
   return { ...others, value, encoding, content_encoding };
-}
-
-async function readValueFromFeed(kv: KvClient, { id }: Change, after: string) {
-  const { changes = [] } = await kv.call('Changes', {
-    ...ALL_NAMESPACES,
-    after,
-    limit: 1,
-    large_value: true,
-  });
-  return changes.find((change) => change.id === id && !change.omitted_bytes);
-}
-
-/**
- * Reads one key at the revision of the change. Uses `list` because `get` at a revision fails for
- * the keys `.` and `..` on a 0.2.0 gateway.
- */
-async function readValueFromListing(kv: KvClient, change: Change) {
-  const { namespace = '', key = '', mod_revision: revision = 0 } = change;
-  const [entry] = await Array.fromAsync(kv.namespace(namespace).list(key, { revision, limit: 1 }));
-  return entry?.key === key ? entry.toJSON() : undefined;
 }
 
 function explainCompaction(error: unknown): never {

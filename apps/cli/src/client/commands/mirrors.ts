@@ -10,7 +10,6 @@ import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import { failAfter } from '../partial-failure.ts';
 import type { Session } from '../session.ts';
-import { lacksField } from './earlier-release.ts';
 import { changesFrom } from './mirror-export.ts';
 
 type Mirror = NonNullable<ReplyOf<'MirrorStatus'>['mirror']>;
@@ -53,12 +52,10 @@ const follow: ClientCommand = {
   async run(session, args) {
     const isDryRun = args.has('dry-run');
     if (isDryRun && args.has('wait')) throw new UsageError('--wait has no effect with --dry-run');
-    let reply = await session.kv
-      .call('MirrorFollow', {
-        discard: args.has('discard'),
-        ...(isDryRun && { dry_run: true }),
-      })
-      .catch(explainOldGateway);
+    let reply = await session.kv.call('MirrorFollow', {
+      discard: args.has('discard'),
+      ...(isDryRun && { dry_run: true }),
+    });
     while (args.has('wait') && isStillCopying(reply.mirror)) {
       const { state, detail } = reply.mirror ?? {};
       if (state === 'failing') throw new CommandError(`${detail} The mirror retries automatically`);
@@ -85,11 +82,10 @@ const promote: ClientCommand = {
     const request = {
       force: args.has('force'),
       incomplete: args.has('incomplete'),
-      // Send these fields only if given, because a gateway of an earlier release rejects them.
-      ...(args.has('skip-sinks') && { skip_sinks: true }),
-      ...(args.has('dry-run') && { dry_run: true }),
+      skip_sinks: args.has('skip-sinks'),
+      dry_run: args.has('dry-run'),
     };
-    const call = () => session.kv.call('MirrorPromote', request).catch(explainOldGateway);
+    const call = () => session.kv.call('MirrorPromote', request);
     await printMirror(session, await retryDuringIndexBuilds(call));
   },
 };
@@ -182,24 +178,13 @@ async function reportDifferingSettings({ kv }: Session): Promise<void> {
     for (const difference of mirror?.plan?.would_lose ?? []) notice(difference);
   } catch (error) {
     if (!(error instanceof KvError)) throw error;
-    const cause = lacksField(error, 'dry_run')
-      ? 'this region needs an upgrade for that'
-      : error.message;
-    notice(`users and definitions were not compared with the other region: ${cause}`);
+    notice(`users and definitions were not compared with the other region: ${error.message}`);
   }
 }
 
 /** A mirror reports `age_ms`, the age of its data, only once it has copied all keys. */
 function isStillCopying(mirror: Mirror | undefined): boolean {
   return Boolean(mirror?.state) && typeof mirror?.age_ms !== 'number';
-}
-
-function explainOldGateway(error: unknown): never {
-  const field = ['dry_run', 'skip_sinks'].find((each) => lacksField(error, each));
-  if (field === undefined) throw error;
-  throw new CommandError(
-    `nothing was changed: upgrade this region to use --${field.replace('_', '-')}`,
-  );
 }
 
 /**

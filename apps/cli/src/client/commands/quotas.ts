@@ -7,7 +7,7 @@ import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
 import type { Session } from '../session.ts';
 import { parseSize } from '../size.ts';
-import { explainOlderGateway, namedFields } from './partial-set.ts';
+import { namedFields } from './partial-set.ts';
 
 type Quota = NonNullable<ReplyOf<'QuotaGet'>['quota']>;
 type FolderQuota = NonNullable<ReplyOf<'FolderQuotaGet'>['quota']>;
@@ -39,12 +39,10 @@ const set: ClientCommand = {
     };
     const prefix = given.text('each');
     if (prefix !== undefined) {
-      const { quota = {} } = await session.kv
-        .call('FolderQuotaSet', { ...request, prefix })
-        .catch(explainOlderGateway);
+      const { quota = {} } = await session.kv.call('FolderQuotaSet', { ...request, prefix });
       return isDeleted(quota) ? showDeletion(session) : showFolderQuotas(session, [quota]);
     }
-    const { quota = {} } = await session.kv.call('QuotaSet', request).catch(explainOlderGateway);
+    const { quota = {} } = await session.kv.call('QuotaSet', request);
     await (isDeleted(quota) ? showDeletion(session) : show(session, [quota]));
   },
 };

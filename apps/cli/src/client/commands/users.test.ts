@@ -1,4 +1,3 @@
-import { KvError } from '@kvstore/client';
 import { readArguments } from '@kvstore/config';
 import { clientCommandOf } from '../client-commands.ts';
 import type { Session } from '../session.ts';
@@ -34,11 +33,3 @@ test.each([
 ])('%s is refused', async (line, reason) => {
   await expect(run(line, () => Promise.resolve({}))).rejects.toThrow(reason);
 });
-
-test.each(['user set a --watches 1', 'limit set --bytes-per-second 1', 'quota set --keys 1'])(
-  '%s explains the refusal of a gateway that would lift the other limits',
-  async (line) => {
-    const refusal = new KvError('INVALID_ARGUMENT', 'The body has no field "clear".');
-    await expect(run(line, () => Promise.reject(refusal))).rejects.toThrow('older than 0.7.0');
-  },
-);

@@ -8,7 +8,7 @@ import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
 import { readText } from '../store-token.ts';
-import { explainOlderGateway, namedFields } from './partial-set.ts';
+import { namedFields } from './partial-set.ts';
 import { namespaceArgument } from './quotas.ts';
 
 /** The namespace is a positional argument, like a user name. The default is `--namespace`. */
@@ -39,7 +39,7 @@ const setLimit: ClientCommand = {
       );
     }
     const request = { namespace, ...namedFields(given, rates) };
-    const { limit, ...reply } = await kv.call('LimitSet', request).catch(explainOlderGateway);
+    const { limit, ...reply } = await kv.call('LimitSet', request);
     await output.printDocument({ ...withoutUnset(limit), ...reply });
   },
 };
@@ -107,7 +107,7 @@ const setUser: ClientCommand = {
       ...(method !== undefined && { auth_method: method }),
       ...(file !== undefined && { password: await readPassword(file) }),
     };
-    const { user, ...reply } = await kv.call('UserSet', request).catch(explainOlderGateway);
+    const { user, ...reply } = await kv.call('UserSet', request);
     await output.printDocument({ ...withoutUnset(user), ...shownNamespaces(user), ...reply });
   },
 };
