@@ -47,7 +47,7 @@ class Exchange(BaseHTTPRequestHandler):
 def pass_on(exchange):
     """Makes the ETag weak, as a proxy does that compresses."""
     response = exchange.forward()
-    headers = {name: response.getheader(name, '') for name in ('content-type', 'retry-after')}
+    headers = {name: response.getheader(name, '') for name in ('content-type', 'retry-after', 'kv-release')}
     exchange.answer(response.status, {**headers, 'etag': f"W/{response.getheader('etag')}"})
     while part := response.read1():
         exchange.wfile.write(part)

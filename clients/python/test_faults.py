@@ -36,6 +36,10 @@ class BehindProxy(unittest.TestCase):
 
 
 class Writes(BehindProxy):
+    def test_only_the_refusal_of_an_older_gateway_asks_for_an_upgrade(self):
+        self.assertIn('upgrade the gateway', str(self.failure([refuse_as_store('INVALID_ARGUMENT')], self.kv.put, 'a', 1)))
+        self.assertNotIn('upgrade', str(self.failure([], self.kv.count, revision=2**40)))
+
     def test_a_refused_retry_leaves_the_outcome_unknown(self):
         refusals = [refuse(302), refuse(403), refuse(404), refuse(429, '3600'), refuse_as_store('PERMISSION_DENIED')]
         for refusal in refusals:

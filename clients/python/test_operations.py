@@ -10,7 +10,6 @@ from unittest.mock import patch
 from urllib.request import Request, urlopen
 
 from kvstore import KvClient, KvError
-from kvstore._errors import reason_of
 from test_kvstore import ADDRESS, GONE
 
 
@@ -88,16 +87,6 @@ class Operations(unittest.TestCase):
                 with self.assertFails('CONDITION_FAILED') as raised:
                     call()
                 self.assertEqual(raised.exception.reason, reason)
-
-    def test_the_text_of_an_earlier_gateway_gives_the_reason(self):
-        for detail, reason in (
-            ('A condition does not hold: the key does not exist.', 'mismatch'),
-            ('Nothing was changed: the lease has 1000 keys, which is the most.', 'lease-full'),
-            ('Nothing was changed: another lease has held the lock since revision 2.', 'lock-held'),
-            ('Nothing was changed: there is a key of this name without a lease, which is no lock.', 'not-a-lock'),
-            ('The sink a is paused.', None),
-        ):
-            self.assertEqual(reason_of({'code': 'CONDITION_FAILED', 'detail': detail}), reason)
 
     def test_a_counter_is_a_number(self):
         self.kv.put('text', '1')

@@ -58,8 +58,7 @@ type batchRead struct {
 	large []string
 }
 
-// record returns the keys to ask for again, or an error if that would be all of them. Gateways up to 0.4.0 would spend a
-// rate limit on the first keys of a repeated batch, and never reach the others.
+// record returns the keys to ask for again, or an error if that would be all of them.
 func (r *batchRead) record(reply *kvstorepb.BatchGetResponse) ([]string, error) {
 	var unread []string
 	for _, result := range reply.Results {

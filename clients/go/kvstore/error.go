@@ -19,7 +19,7 @@ type Error struct {
 	// Index is the name of the unique index that refused the write, with UNIQUE_VIOLATION.
 	Index string
 	// Reason is the cause, if the code has several. CONDITION_FAILED has "mismatch" if a condition does not hold, and
-	// reasons such as "lease-full" otherwise. Gateways up to 0.5.0 leave it empty for most causes.
+	// reasons such as "lease-full" otherwise.
 	Reason string
 	// The store may have done what it was asked.
 	isUnknown bool

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import json
+import re
 import time
 from contextlib import suppress
 from email.utils import parsedate_to_datetime
 from http import HTTPStatus
 from http.client import HTTPResponse
-from typing import Optional
+from typing import Any, Mapping, Optional
 
-from ._errors import KvError, reason_of
+from ._errors import KvError
+
+RELEASE = '0.7.0'
 
 _RETRYABLE_REFUSALS = (HTTPStatus.REQUEST_TIMEOUT, HTTPStatus.TOO_MANY_REQUESTS)
 
@@ -38,12 +41,25 @@ def _store_error(response: HTTPResponse, body: bytes) -> Optional[KvError]:
         return None
     try:
         problem = json.loads(body)
-        error = KvError(problem['code'], problem['detail'], problem['retryable'])
+        error = KvError(problem['code'], problem['detail'] + _upgrade_hint(response, problem), problem['retryable'])
     except (ValueError, KeyError, TypeError):
         return None
     error.promoted = problem.get('promoted') is True
-    error.index, error.reason = problem.get('index'), reason_of(problem)
+    error.index, error.reason = problem.get('index'), problem.get('reason')
     return error
+
+
+def _upgrade_hint(response: HTTPResponse, problem: Mapping[str, Any]) -> str:
+    """A client needs a gateway of its own release or a later one. An older one refuses whatever it does not know."""
+    is_unknown = problem['code'] in ('INVALID_ARGUMENT', 'ROUTE_NOT_FOUND', 'METHOD_NOT_ALLOWED')
+    lacks_reason = problem['code'] == 'CONDITION_FAILED' and 'reason' not in problem
+    if (is_unknown or lacks_reason) and _numbers(response.getheader('kv-release', '')) < _numbers(RELEASE):
+        return f' The gateway is older than this client ({RELEASE}). If the call is valid, upgrade the gateway.'
+    return ''
+
+
+def _numbers(release: str) -> list[int]:
+    return [int(number) for number in re.findall(r'\d+', release)]
 
 
 def _seconds_until(retry_after: str) -> float:

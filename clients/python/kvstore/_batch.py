@@ -1,8 +1,7 @@
 """One batch, retried until each item has its outcome.
 
 The store derives the idempotency key of an item from that of the request and the item's position. So while an item may have
-been applied, the identical request is repeated. Otherwise the remaining items get a request of their own: gateways up to
-0.4.0 would spend a rate limit on the finished items again, and never reach the others.
+been applied, the identical request is repeated. Otherwise the remaining items get a request of their own.
 """
 
 from __future__ import annotations
@@ -11,7 +10,7 @@ import json
 from typing import Any, Mapping, Sequence, Union
 
 from ._api import Api
-from ._errors import KvError, as_kv_error, cause_of, reason_of
+from ._errors import KvError, as_kv_error, cause_of
 from ._retries import REMEMBERED
 
 ITEMS_MAX = 1000
@@ -77,7 +76,7 @@ class _Request:
             self._retries.mark_unknown()
         elif result['code'] not in _TRANSIENT:
             error = KvError(result['code'], result['detail'])
-            error.key, error.index, error.reason = result['key'], result.get('index'), reason_of(result)
+            error.key, error.index, error.reason = result['key'], result.get('index'), result.get('reason')
             self._fail(at, error)
 
     def _fail(self, at: int, error: KvError) -> None:
@@ -86,7 +85,7 @@ class _Request:
         self._settled[at] = error
 
     def _is_unknown(self, at: int) -> bool:
-        # Gateways up to 0.4.0 also answer DEADLINE_EXCEEDED for a whole batch of which items are still applied.
+        # A timeout of the whole batch does not say which items were applied.
         is_request_unknown = any(code in self._retries.errors for code in ('COMMIT_UNKNOWN', 'DEADLINE_EXCEEDED'))
         return self._writes and (is_request_unknown or at in self._unknown)
 

@@ -3,15 +3,7 @@
 from __future__ import annotations
 
 import re
-from typing import Any, Mapping, Optional, Sequence
-
-# Gateways up to 0.5.0 name these causes of CONDITION_FAILED only in their text.
-_EARLIER_REASONS = {
-    'mismatch': r'^A condition does not hold|: a condition of operation ',
-    'lease-full': r': the lease has \d+ keys',
-    'lock-held': r': another lease ',
-    'not-a-lock': r' is (no|not a) lock\b',
-}
+from typing import Any, Optional, Sequence
 
 
 class KvError(Exception):
@@ -44,13 +36,6 @@ class KvError(Exception):
     def __reduce__(self) -> tuple[Any, ...]:
         # Without it a `multiprocessing.Pool` hangs when a worker raises the error.
         return type(self), (self.code, self._message, self.retryable), self.__dict__
-
-
-def reason_of(problem: Mapping[str, Any]) -> Optional[str]:
-    """The reason of a problem document, or of a failed item of a batch."""
-    if 'reason' in problem or problem['code'] != 'CONDITION_FAILED':
-        return problem.get('reason')
-    return next((name for name, text in _EARLIER_REASONS.items() if re.search(text, str(problem['detail']))), None)
 
 
 def detail_of(error: KvError) -> str:

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { RELEASE } from '../src/http/older-gateway.ts';
 import { rethrow } from '../src/runtime/rethrow.ts';
 
 export interface Asked {
@@ -47,7 +48,7 @@ export class ScriptedStore {
     for await (const chunk of request) chunks.push(chunk as Buffer);
     const { method = '', url = '', headers } = request;
     const [path = ''] = url.split('?');
-    // Behaves like a gateway of an earlier release, which sends no store id.
+    // Behaves like a gateway that does not know its store id yet.
     if (path === '/livez') return void response.end();
     const asked = { method, path, headers, body: Buffer.concat(chunks).toString() };
     this.asked.push(asked);
@@ -59,7 +60,10 @@ export class ScriptedStore {
         String(answer.code),
       );
       const problem = { ...answer, detail: `${String(answer.code)}, says the test`, retryable };
-      response.writeHead(Number(answer.status), { 'content-type': 'application/problem+json' });
+      response.writeHead(Number(answer.status), {
+        'content-type': 'application/problem+json',
+        'kv-release': RELEASE,
+      });
       response.end(JSON.stringify(problem));
       return;
     }

@@ -1,5 +1,5 @@
 /** The read-modify-write loops retry a lost race, and no other refusal. */
-import { type Fetch, KvClient } from '@kvstore/client';
+import { KvClient } from '@kvstore/client';
 import { z } from 'zod';
 import type { Store } from '../../support/store.ts';
 import { recordingClient } from './recording-client.ts';
@@ -7,21 +7,11 @@ import { recordingClient } from './recording-client.ts';
 const LEASE_KEYS_MAX = 1_000;
 const LEASE_FULL = { code: 'CONDITION_FAILED', reason: 'lease-full', retryable: false };
 
-/** Removes the reasons, as a gateway of 0.5.0 has none. */
-const withoutReasons: Fetch = async (url, request) => {
-  const answer = await fetch(url, request);
-  if (answer.headers.get('content-type')?.includes('json') !== true) return answer;
-  return new Response((await answer.text()).replaceAll('"reason":', '"unused":'), answer);
-};
-
 export function testConflicts(store: Store): void {
-  describe.each([
-    ['with reasons', {}],
-    ['without reasons', { fetch: withoutReasons }],
-  ])('a gateway %s', (_gateway, options) => {
+  describe('a refused write', () => {
     function connect() {
       const other = recordingClient(store).kv;
-      const kv = new KvClient(store.endpoints, { ...options, namespace: other.namespaceName });
+      const kv = new KvClient(store.endpoints, { namespace: other.namespaceName });
       return { kv, other };
     }
 

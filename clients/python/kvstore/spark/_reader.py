@@ -54,7 +54,5 @@ def key_ranges(options: Options, revision: Optional[int]) -> list[KeyRange]:
         # The store is empty at revision 0, but in a request 0 means the present.
         if revision == 0:
             return []
-        points = list(kv.keys(options.prefix, revision=revision, every=options.partition_size))[1:]
-    # A gateway of 0.2.0 also names keys that are not UTF-8. With U+FFFD in place of their bytes, they sort elsewhere.
-    bounds = [key for key in points if '\ufffd' not in key]
+        bounds = list(kv.keys(options.prefix, revision=revision, every=options.partition_size))[1:]
     return [KeyRange(revision, start, end) for start, end in zip([None, *bounds], [*bounds, None])]

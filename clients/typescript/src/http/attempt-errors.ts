@@ -3,6 +3,7 @@ import { errorFromProblem, KvError, type KvErrorCode, type Problem } from '../mo
 import { tryParseJson } from '../model/value.ts';
 import type { Endpoint } from './endpoints.ts';
 import type { Answer } from './fetch.ts';
+import { withUpgradeHint } from './older-gateway.ts';
 
 const REQUEST_TIMEOUT = 408;
 const TOO_MANY_REQUESTS = 429;
@@ -13,7 +14,8 @@ export function errorFromAnswer(answer: Answer, endpoint: Endpoint, isWrite: boo
   const seconds = retryAfterSeconds(answer);
   const delay = seconds > 0 ? { retry_after_seconds: seconds } : {};
   const problem = storeProblemOf(answer);
-  if (problem !== undefined) return errorFromProblem({ ...problem, ...delay });
+  if (problem !== undefined)
+    return errorFromProblem({ ...withUpgradeHint(problem, answer), ...delay });
   // The error is from a proxy. Some proxies send 408 when they stop waiting for the store.
   const message = describeForeignAnswer(answer, endpoint);
   const mayBeForwarded = status >= 500 || status === REQUEST_TIMEOUT;

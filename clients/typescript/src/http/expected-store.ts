@@ -8,8 +8,8 @@
  *
  * A gateway reports the id of its store, then the ids of the regions that it mirrors or has
  * mirrored. Two reports that share an id are called related, and count as the same store. So the
- * client expects a list of ids. Older gateways report nothing and serve every request. The clients
- * for Go and Python follow the same rules (`docs/reference/client-rules.md`).
+ * client expects a list of ids. The clients for Go and Python follow the same rules
+ * (`docs/reference/client-rules.md`).
  */
 import { KvError } from '../model/errors.ts';
 import { Deadline } from './deadline.ts';

@@ -22,6 +22,7 @@ import { REMEMBERED_CODES, withUnknownItems } from './failed-attempts.ts';
 import type { Answer } from './fetch.ts';
 import type { HttpCall } from './http-call.ts';
 import type { LaneName } from './lane.ts';
+import { GUARD_FIELDS } from './older-gateway.ts';
 
 export type OperationName = keyof Operations;
 export type RequestOf<Name extends OperationName> = Operations[Name]['request'];
@@ -111,7 +112,8 @@ export function buildHttpCall<Name extends OperationName>(
     hasConsistency,
   } = routes[name];
   const hasJsonBody = bodyField === '*';
-  const remainingFields: Fields = { ...(namespaced && namespace !== '' && { namespace }) };
+  const remainingFields: Fields = { ...GUARD_FIELDS[name] };
+  if (namespaced && namespace !== '') remainingFields['namespace'] = namespace;
   for (const field of Object.keys(request)) {
     const each = (request as Fields)[field];
     // Only a JSON body can carry a null.
@@ -246,8 +248,7 @@ export function parseReply<Name extends OperationName>(
 
 /**
  * Whether the key is `.` or `..`. URL parsers remove these path segments even if they are escaped,
- * so such a key is sent in the query string. Older gateways reject that form, so callers prefer an
- * equivalent route that takes the key in its body.
+ * so such a key is sent in the query string.
  */
 export function isDotSegment(key: string): boolean {
   return key === '.' || key === '..';
@@ -302,6 +303,9 @@ function addQueryParameter(
     query.append('ttl', 'keep');
   } else if (name === 'ttl_seconds') {
     addTtlParameter(query, operation, value);
+  } else if (operation === 'ActiveRemove' && name === 'discard') {
+    // One of `GUARD_FIELDS`.
+    query.set(name, scalarText(value, name));
   } else if (operation === 'SeriesDelete' && ['from', 'to'].includes(name)) {
     // Send even an empty or zero bound, because omitting it would widen the range to delete.
     query.set(name, scalarText(value, name));

@@ -40,8 +40,6 @@ export type ResultCheck = (result: unknown) => unknown;
 
 const RULES: Rules = {
   ...WRITE_RULES,
-  // `ttl` is refused because of older gateways without patch support. They would set the time to
-  // live, ignore the patch, and report success.
   ttl: unsupported('the key keeps its time to live, which expire() and update() change'),
   tags: unsupported('use update()'),
   lease: unsupported('use update()'),

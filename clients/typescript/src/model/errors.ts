@@ -78,7 +78,7 @@ export class KvError extends Error {
     this.retryable = retryable;
     this.details = problem;
     this.index = typeof problem['index'] === 'string' ? problem['index'] : undefined;
-    this.reason = reasonOf(problem);
+    this.reason = typeof problem.reason === 'string' ? problem.reason : undefined;
     this.requestId = typeof problem.request_id === 'string' ? problem.request_id : undefined;
   }
 
@@ -94,10 +94,7 @@ export class KvError extends Error {
 
 export function errorFromProblem(problem: Problem): KvError {
   const { code, detail, retryable } = problem;
-  const hint = isUnknownToGateway(problem)
-    ? ' If the gateway is older than this client, upgrade the gateway.'
-    : '';
-  return new KvError(code as KvErrorCode, String(detail) + hint, {
+  return new KvError(code as KvErrorCode, String(detail), {
     retryable: retryable === true,
     problem,
   });
@@ -105,30 +102,4 @@ export function errorFromProblem(problem: Problem): KvError {
 
 export function isStoreFull(error: unknown): boolean {
   return KvError.is(error, 'UNAVAILABLE') && error.reason === 'store-full';
-}
-
-/** Gateways up to 0.5.0 name these causes of `CONDITION_FAILED` only in their text. */
-const EARLIER_REASONS = [
-  ['mismatch', /^A condition does not hold|: a condition of operation /],
-  ['lease-full', /: the lease has \d+ keys/],
-  ['lock-held', /: another lease /],
-  ['not-a-lock', / is (no|not a) lock\b/],
-] as const;
-
-function reasonOf({ code, reason, detail }: Problem): string | undefined {
-  if (typeof reason === 'string') return reason;
-  if (code !== 'CONDITION_FAILED') return undefined;
-  return EARLIER_REASONS.find(([, text]) => text.test(String(detail)))?.[0];
-}
-
-/**
- * Whether the gateway does not know something that the request uses, as happens if the gateway is
- * older than this client. An unknown parameter, field or index option has no dedicated error code,
- * so the message text is matched.
- */
-function isUnknownToGateway({ code, detail }: Problem): boolean {
-  if (code === 'ROUTE_NOT_FOUND' || code === 'METHOD_NOT_ALLOWED') return true;
-  const unknown =
-    /Unknown query parameter "|has no field "|fields has "(?:nocase:|each:|create_revision")/;
-  return code === 'INVALID_ARGUMENT' && unknown.test(String(detail));
 }

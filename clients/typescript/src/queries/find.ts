@@ -1,10 +1,8 @@
 /** Index queries, and paging through their results. All pages read the same revision. */
-import type { Call, ReplyOf, RequestOf } from '../http/operation-call.ts';
+import type { Call, ReplyOf } from '../http/operation-call.ts';
 import { checkName, checkOptions, checkText } from '../model/checks.ts';
-import { lacksField } from '../model/earlier-release.ts';
 import type { JsonEntry } from '../model/entry.ts';
 import {
-  type CallOptions,
   callOptionsOf,
   LIST_RULES,
   type ListOptions,
@@ -40,16 +38,9 @@ export async function* indexQueryPages(
   let remaining = limit;
   let cursor: string | undefined = options.cursor ?? '';
   while (cursor !== undefined && remaining > 0) {
-    const request = { ...fields, limit: Math.min(limit, PAGE_MAX), cursor };
-    const page: ReplyOf<'IndexQuery'> = await queryTryingPrefix(
-      call,
-      request,
-      prefix,
-      callOptionsOf(options),
-    );
-    const entries = (page.entries ?? []) as readonly JsonEntry[];
-    // Filter by prefix here too, because a 0.2.0 gateway cannot, and is asked for all keys instead.
-    const wanted = entries.filter(({ key }) => key.startsWith(prefix)).slice(0, remaining);
+    const request = { ...fields, prefix, limit: Math.min(limit, PAGE_MAX), cursor };
+    const page: ReplyOf<'IndexQuery'> = await call('IndexQuery', request, callOptionsOf(options));
+    const wanted = ((page.entries ?? []) as readonly JsonEntry[]).slice(0, remaining);
     yield { entries: wanted, nextCursor: page.next_cursor, revision: page.revision ?? 0 };
     remaining -= wanted.length;
     cursor = page.next_cursor;
@@ -75,23 +66,4 @@ export async function countMatches(
   // An empty upper bound matches nothing, as in `indexQueryPages`.
   if (request.to === '') return 0;
   return (await call('IndexQuery', request, callOptionsOf(options))).count ?? 0;
-}
-
-/**
- * A 0.2.0 gateway does not support `prefix`. It is asked for all keys instead, so the caller
- * filters the page.
- */
-async function queryTryingPrefix(
-  call: Call,
-  request: RequestOf<'IndexQuery'>,
-  prefix: string,
-  options: CallOptions,
-): Promise<ReplyOf<'IndexQuery'>> {
-  if (prefix === '') return call('IndexQuery', request, options);
-  try {
-    return await call('IndexQuery', { ...request, prefix }, options);
-  } catch (error) {
-    if (!lacksField(error, 'prefix')) throw error;
-    return call('IndexQuery', request, options);
-  }
 }
