@@ -8,8 +8,9 @@ import {
 } from '../../../libs/features/src/sinks/worker/destinations/kafka-mock.test-support.ts';
 import type { Receiver } from './sink-receiver.ts';
 
-export async function jetstreamReceiver(): Promise<Receiver> {
-  const server = await NatsServer.start({ jetstream: true });
+/** Without `directory`, the streams are removed at the end. */
+export async function jetstreamReceiver(directory?: string): Promise<Receiver> {
+  const server = await NatsServer.start({ jetstream: true, ...(directory && { directory }) });
   return {
     destination: { type: 'jetstream', url: server.url },
     kill: () => server.kill(),

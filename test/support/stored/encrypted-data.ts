@@ -36,7 +36,8 @@ export async function writeMarkers(rest: string, round: string): Promise<void> {
       headers,
       body: valueOf(i),
     });
-    expect([answer.status, await answer.text()]).toEqual([201, expect.anything()]);
+    const text = await answer.text();
+    if (answer.status !== 201) throw new Error(`${answer.status}: ${text}`);
   }
 }
 

@@ -1,0 +1,25 @@
+/** A stopped cluster without a key and without backups, whose logs, segments and archive have the markers in plain text. */
+import { ClusterProcess, type Layout, LAYOUTS } from '../../support/cluster-process.ts';
+import { writeMarkers } from '../../support/stored/encrypted-data.ts';
+import { untilFeatureLevel } from './every-feature.ts';
+import { type ReleasedCluster, removeRunFiles } from './killed-cluster.ts';
+
+export const ROUNDS = ['a', 'b'] as const;
+/** Compression could hide plain text from the search. */
+export const FLUSHES = { KVSTORE_MEMTABLE_SIZE: '1MB', KVSTORE_COMPRESSION: 'none' };
+
+export async function recordUnsealedCluster(
+  { supervisor, level }: ReleasedCluster,
+  layout: Layout,
+  dataDir: string,
+): Promise<{ readonly timeMs: number }> {
+  const args = LAYOUTS[layout];
+  const cluster = await ClusterProcess.start({ dataDir, args, env: FLUSHES, main: supervisor });
+  const [rest = ''] = cluster.http;
+  await untilFeatureLevel(rest, level);
+  for (const round of ROUNDS) await writeMarkers(rest, round);
+  await cluster.untilEqual();
+  await cluster.stop();
+  removeRunFiles(dataDir);
+  return { timeMs: Date.now() };
+}
