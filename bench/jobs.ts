@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvClient } from '@kvstore/client';
-import { NEWEST_RELEASE, releasedClient } from '../test/releases/fixtures.ts';
+import { releasedClient } from '../test/releases/fixtures.ts';
 import { measureDownloads } from './jobs/downloads.ts';
 import { type JobFigures, tableOf, writeJobPage } from './jobs/page.ts';
 import { type JobQueue, type QueueSystem, startBullMq, startOurs } from './jobs/queues.ts';
@@ -59,7 +59,7 @@ export async function benchJobs(args: readonly string[]): Promise<JobFigures> {
   try {
     const clients = {
       KVStore: KvClient,
-      'its last release': releasedClient(NEWEST_RELEASE).KvClient,
+      'its last release': releasedClient().KvClient,
     };
     const systems = [...(await startOurs(clients, teardown)), await startBullMq(teardown)];
     const results = await compare(systems, WARM_UP_ROUNDS + rounds);

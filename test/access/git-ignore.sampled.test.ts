@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { longTest } from '@kvstore/testing';
-import { NEWEST_RELEASE, RELEASED_LEVELS, releasedNode } from '../releases/fixtures.ts';
+import { NEWEST_LEVEL, releasedNode } from '../releases/fixtures.ts';
 import { backUp } from '../releases/records/backups.ts';
 import { ClusterProcess } from '../support/cluster-process.ts';
 import { runCli } from '../support/command-line.ts';
@@ -57,10 +57,10 @@ test('configure ignores only its subfolders in a folder of the user', async () =
 test('a node ignores the data, backups and audit files of the newest release, which still opens them', async () => {
   writeUserFile('backups/README');
   const options = { dataDir: directory.path, env: { ...WITH_BACKUPS, ...WITH_AUDIT } };
-  const released = { ...options, program: releasedNode(NEWEST_RELEASE) };
+  const released = { ...options, program: releasedNode() };
   const held = {
     ...options,
-    args: ['--feature-level-limit', String(RELEASED_LEVELS[NEWEST_RELEASE])],
+    args: ['--feature-level-limit', String(NEWEST_LEVEL)],
   };
   for (const each of [released, held, released]) {
     const node = await NodeProcess.start(each);

@@ -1,5 +1,6 @@
-/** Clusters that the released Compose files have started, upgraded to this checkout while a client writes. */
+/** Clusters that the Compose files of the newest release have started, upgraded to this checkout while a client writes. */
 import { createInterface } from 'node:readline';
+import { NEWEST_RELEASE } from '../releases/fixtures.ts';
 import { ENGINE_TEST_MS, until, usePrivateEngine } from './engine.ts';
 import { Project } from './project.ts';
 import { ComposeWriter } from './writer.ts';
@@ -14,8 +15,8 @@ afterEach(async () => {
   [project, writer] = [undefined, undefined];
 }, ENGINE_TEST_MS);
 
-async function startRelease(commit: string) {
-  project = Project.withDefaultNames(engine, commit);
+async function startRelease() {
+  project = Project.withDefaultNames(engine, NEWEST_RELEASE);
   await project.compose('up', '--build', '--detach');
   await project.untilReady();
   writer = new ComposeWriter(engine, project);
@@ -67,10 +68,10 @@ async function eventsDuring(action: () => Promise<unknown>): Promise<readonly st
   });
 }
 
-test.each(['540eda48', '2176e1d4', 'f2b7a88e', 'de9cc9d3', '5aa8b6ef', 'b06a07b4'])(
-  '`git pull && docker compose up` upgrades a cluster of %s, and loses no write',
-  async (commit) => {
-    const { cluster, client } = await startRelease(commit);
+test(
+  '`git pull && docker compose up` upgrades the cluster, and loses no write',
+  async () => {
+    const { cluster, client } = await startRelease();
     cluster.pull();
     await cluster.up();
     await expectUpgraded(cluster, client);
@@ -79,9 +80,9 @@ test.each(['540eda48', '2176e1d4', 'f2b7a88e', 'de9cc9d3', '5aa8b6ef', 'b06a07b4
 );
 
 test(
-  'a rolling upgrade from f2b7a88e stops one container at a time, and only one that can be spared',
+  'a rolling upgrade stops one container at a time, and only one that can be spared',
   async () => {
-    const { cluster, client } = await startRelease('f2b7a88e');
+    const { cluster, client } = await startRelease();
     cluster.set('KVSTORE_GATEWAY_2_GRPC_PORT=19091');
     await cluster.compose('up', '--detach', '--wait', 'gateway-2');
     cluster.pull();

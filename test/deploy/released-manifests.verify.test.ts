@@ -1,8 +1,8 @@
-/** A cluster that release 540eda48 and its manifests have installed, on a real control plane. */
+/** A cluster that the newest release and its manifests have installed, on a real control plane. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
-import { RELEASED_LEVELS, releasedPackage } from '../releases/fixtures.ts';
+import { NEWEST_LEVEL, NEWEST_RELEASE, releasedPackage } from '../releases/fixtures.ts';
 import { root } from '../support/node-process.ts';
 import { NumberedWriters } from '../support/workloads/numbered-writers.ts';
 import { CHART } from './chart.ts';
@@ -33,8 +33,8 @@ import { rollingUpdateOf, TestKubernetes } from './test-kubernetes.ts';
 
   test('are upgraded by the rendered ones, then taken over by the chart, and nothing is lost', async () => {
     const { plane, pods, kubelet, token } = kube;
-    pods.images.set('kvstore:540eda48', releasedPackage('540eda48'));
-    await apply('test/releases/testdata/release-540eda48/kubernetes', 'kvstore:540eda48');
+    pods.images.set('kvstore:released', releasedPackage());
+    await apply(`test/releases/testdata/release-${NEWEST_RELEASE}/kubernetes`, 'kvstore:released');
     await kube.createSecrets('kvstore', 'kvstore');
     await kube.untilRolledOut('kvstore', 'kvstore');
     const before = await objects();
@@ -48,8 +48,7 @@ import { rollingUpdateOf, TestKubernetes } from './test-kubernetes.ts';
     expect(kubelet.events).toEqual(rollingUpdateOf('kvstore'));
     expect(await objects()).toBe(before);
     const kv = new KvClient(http, { token });
-    const isRaised = async () =>
-      ((await kv.call('Status', {})).feature_level ?? 0) > RELEASED_LEVELS['540eda48'];
+    const isRaised = async () => ((await kv.call('Status', {})).feature_level ?? 0) > NEWEST_LEVEL;
     await kube.until('the feature level has risen', isRaised);
 
     kubelet.events.length = 0;

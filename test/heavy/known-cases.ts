@@ -18,7 +18,7 @@ const tagged = (n: number, keyBytes: number) => ({
   content_type: 'application/json',
 });
 
-export const HEAVY_TRANSACTION = {
+const HEAVY_TRANSACTION = {
   operations: times(512, (n) => ({ type: 'PUT', ...tagged(n, 40) })),
 };
 

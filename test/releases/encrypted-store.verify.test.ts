@@ -1,13 +1,12 @@
-/** The store of the release 540eda48 is encrypted by a reseal, and that release then refuses it. */
-import { spawnSync } from 'node:child_process';
+/** The store of the release 540eda48 is encrypted by a reseal. */
 import { join } from 'node:path';
 import type { LsmStore } from '@kvstore/lsm';
 import { StoreEncryption } from '@kvstore/sqlite';
 import { KEY_RULES } from '@kvstore/state-machine';
 import { logIndex } from '@kvstore/std';
-import { filesBelow, filesMatching, MemoryKeyring } from '@kvstore/testing';
+import { filesMatching, MemoryKeyring } from '@kvstore/testing';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
-import { releasedMain, unpackStore } from './fixtures.ts';
+import { unpackStore } from './fixtures.ts';
 import { openStore } from './open-store.ts';
 
 const directory = temporaryDirectory();
@@ -51,15 +50,4 @@ test('no file has plain text, and the content is the same', async () => {
   const store = await open();
   expect(contentOf(store)).toEqual(before.content);
   await store.close();
-});
-
-test('the release refuses the store as too new, and leaves it unchanged', () => {
-  const files = filesBelow(storage);
-  const main = releasedMain('540eda48');
-  const ports = { KVSTORE_HTTP_PORT: '0', KVSTORE_GRPC_PORT: '0', KVSTORE_METRICS_PORT: '0' };
-  const env = { ...ports, KVSTORE_DATA_DIR: join(directory.path, 'data') };
-  const options = { env, cwd: directory.path, encoding: 'utf8', timeout: 60_000 } as const;
-  const { stdout, stderr } = spawnSync(process.execPath, [main], options);
-  expect(stdout + stderr).toMatch(/manifest.db: format version 4.*DATA_DIR_OF_NEWER_VERSION/);
-  expect(filesBelow(storage)).toEqual(files);
 });

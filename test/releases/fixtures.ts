@@ -1,4 +1,4 @@
-/** The build and the stored data of each release: `test/releases/testdata/release-COMMIT`, made by `make-fixtures.ts`. */
+/** The stored data of each release, and the build of the newest one: `test/releases/testdata/release-COMMIT`, made by `make-fixtures.ts`. */
 import { execFileSync } from 'node:child_process';
 import {
   cpSync,
@@ -29,8 +29,9 @@ export const RELEASED_LEVELS = {
 } as const;
 export type Release = keyof typeof RELEASED_LEVELS;
 
-/** CI upgrades a cluster from this release. */
+/** The only release whose programs are kept, and the only one that may run beside this version. */
 export const NEWEST_RELEASE = 'b06a07b4' satisfies Release;
+export const NEWEST_LEVEL = RELEASED_LEVELS[NEWEST_RELEASE];
 /** Releases that have the definitions of `every-definition.ts`, audit files, regions and a recorded GraphQL schema. */
 export const RELEASES_WITH_DEFINITIONS = [
   NEWEST_RELEASE,
@@ -39,19 +40,12 @@ export const RELEASES_WITH_DEFINITIONS = [
   'f2b7a88e',
   '2176e1d4',
 ] as const;
-/** Releases that have the store of `promoted-store.ts`. */
-export const RELEASES_WITH_PROMOTED_STORE = [
-  NEWEST_RELEASE,
-  '5aa8b6ef',
-  'de9cc9d3',
-  'f2b7a88e',
-] as const;
-/** Releases that have the store of `restored-store.ts`. */
-export const RELEASES_WITH_RESTORED_STORE = [NEWEST_RELEASE, '5aa8b6ef', 'de9cc9d3'] as const;
-/** Releases that have the store of `interrupted-store.ts`. */
-export const RELEASES_WITH_INTERRUPTED_STORE = [NEWEST_RELEASE, '5aa8b6ef'] as const;
-/** Releases that have the store of `job-store.ts`, and the client library in their package. */
-export const RELEASES_WITH_JOBS = [NEWEST_RELEASE, '5aa8b6ef'] as const;
+
+/** The releases that have a store with this name, such as `job`. */
+export function releasesWith(name: string): readonly Release[] {
+  const releases = Object.keys(RELEASED_LEVELS) as Release[];
+  return releases.filter((release) => existsSync(fixturePath(release, `${name}-store.tar.zst`)));
+}
 
 export interface ReleasedStore {
   readonly release: Exclude<Release, '66b2b92'>;
@@ -149,23 +143,16 @@ export function unpackNamedStore<Recorded = Pick<Recording, 'timeMs'>>(
   ) as Recorded;
 }
 
-/**
- * The installed package: `dist/standalone/main.js` and so on below it. 66b2b92 had no package: its programs are one bundle,
- * which finds compiled addons in the `node_modules` of this project.
- */
-export function releasedPackage(release: Release): string {
-  const installed = join(root, 'dist/release', release);
+/** The installed package of the newest release: `dist/standalone/main.js` and so on below it. */
+export function releasedPackage(): string {
+  const installed = join(root, 'dist/release', NEWEST_RELEASE);
   if (existsSync(installed)) return installed;
   mkdirSync(dirname(installed), { recursive: true });
   const unpacked = mkdtempSync(`${installed}-`);
-  if (release === '66b2b92') {
-    unpack(fixturePath(release, 'processes.tar.gz'), unpacked);
-  } else {
-    unpack(fixturePath(release, 'package.tar.zst'), unpacked);
-    cpSync(join(root, 'node_modules', ADDONS), join(unpacked, 'modules', ADDONS), {
-      recursive: true,
-    });
-  }
+  unpack(fixturePath(NEWEST_RELEASE, 'package.tar.zst'), unpacked);
+  cpSync(join(root, 'node_modules', ADDONS), join(unpacked, 'modules', ADDONS), {
+    recursive: true,
+  });
   shortenSessions(unpacked);
   try {
     renameSync(unpacked, installed);
@@ -177,19 +164,19 @@ export function releasedPackage(release: Release): string {
   return installed;
 }
 
-/** The entry point of one of a release's programs. */
-export function releasedMain(release: Release, app = 'standalone'): string {
-  return join(releasedPackage(release), `dist/${app}/main.js`);
+/** The entry point of one of the newest release's programs. */
+export function releasedMain(app = 'standalone'): string {
+  return join(releasedPackage(), `dist/${app}/main.js`);
 }
 
-/** The `kvstore start` of a release, as the `program` of a `NodeProcess`. */
-export function releasedNode(release: Release): readonly [string, string] {
-  return [process.execPath, releasedMain(release)];
+/** The `kvstore start` of the newest release, as the `program` of a `NodeProcess`. */
+export function releasedNode(): readonly [string, string] {
+  return [process.execPath, releasedMain()];
 }
 
-/** The `kvstore/client` of a release. */
-export function releasedClient(release: (typeof RELEASES_WITH_JOBS)[number]): ClientLibrary {
-  return loadClient(releasedPackage(release));
+/** The `kvstore/client` of the newest release. */
+export function releasedClient(): ClientLibrary {
+  return loadClient(releasedPackage());
 }
 
 /** Loads the client from the folder `library` in this folder. */

@@ -1,4 +1,4 @@
-/** A release and this build get the same random documents of the released schema, and must answer alike. */
+/** The newest release and this build get the same random documents of each released schema, and must answer alike. */
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Dice, forSeeds } from '@kvstore/testing';
@@ -101,12 +101,12 @@ async function firstChanges({ rest }: NodeProcess, query: string): Promise<reado
 }
 
 test.each(RELEASES_WITH_DEFINITIONS)(
-  '%s: queries, mutations and subscriptions have the same answers, except for error messages',
+  'the schema of %s: queries, mutations and subscriptions have the same answers, except for error messages',
   async (release) => {
     const schema = buildSchema(readFileSync(fixturePath(release, 'schema.graphql'), 'utf8'));
     const released = await NodeProcess.start({
       dataDir: mkdtempSync(join(directory.path, 'released')),
-      program: releasedNode(release),
+      program: releasedNode(),
     });
     const present = await NodeProcess.start({
       dataDir: mkdtempSync(join(directory.path, 'present')),

@@ -1,106 +1,58 @@
-/** Schemas of 0.2.0 in this version, and schemas of this version while 0.2.0 still runs. */
+/** Schemas and indexes that a release has stored keep their meaning. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
-import { eventually } from '@kvstore/testing';
-import { type NodeOptions, NodeProcess } from '../support/node-process.ts';
-import { startRegions } from '../support/clusters/regions.ts';
+import { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-import { restore } from './records/backups.ts';
-import { releasedNode } from './fixtures.ts';
+import { clockAt, releasesWith, unpackNamedStore } from './fixtures.ts';
+import { backUp, restore } from './records/backups.ts';
+import { DAY_MS, type SchemaStore } from './records/schema-store.ts';
 
-const OF_BOTH = { type: 'integer' };
-const ONLY_NEW = { type: 'integer', 'x-unit': 'days' };
 const VIOLATION = { code: 'SCHEMA_VIOLATION' };
 
 const directory = directoryForEachTest();
 
-const released = () => ({ program: releasedNode('2176e1d4') });
-const clientOf = (url: string) => new KvClient(url, { retry: false, timeout: '60s' });
+describe.each(releasesWith('schema'))('%s', (release) => {
+  let recorded: SchemaStore;
 
-async function start(name: string, options: Partial<NodeOptions> = {}) {
-  const dataDir = join(directory.path, name);
-  const node = await NodeProcess.start({ dataDir, ...options });
-  return { node, kv: clientOf(node.rest) };
-}
-
-function setSchema(kv: KvClient, prefix: string, schema: object) {
-  return kv.call('SchemaSet', { prefix, schema: JSON.stringify(schema) });
-}
-
-test('schemas of 0.2.0 stay in force, and the values that it let pass are restored', async () => {
-  const old = await start('a', released());
-  await setSchema(old.kv, 'days/', {
-    $schema: 'http://json-schema.org/draft-07/schema#',
-    $ref: '#/definitions/day',
-    minimum: 0,
-    definitions: { day: { multipleOf: 86_400_000 } },
+  beforeEach(() => {
+    recorded = unpackNamedStore<SchemaStore>(release, 'schema', join(directory.path, 'released'));
   });
-  await old.kv.put('days/inexact', 1);
-  await old.node.stop();
 
-  const env = { KVSTORE_BACKUP_FOLDER: join(directory.path, 'backups') };
-  mkdirSync(env.KVSTORE_BACKUP_FOLDER);
-  const upgraded = await start('a');
-  await setSchema(upgraded.kv, 'new/', ONLY_NEW);
-  await upgraded.node.stop();
-  const source = await start('a', { env });
-  await eventually(
-    'a backup is made',
-    async () => {
-      const { backups: state } = await source.kv.call('BackupList', {});
-      return state?.backups?.[0] !== undefined;
-    },
-    60_000,
-  );
-  await source.node.stop();
+  async function start(name: string, env = {}) {
+    const dataDir = join(directory.path, name);
+    const node = await NodeProcess.start({ dataDir, env: { ...clockAt(recorded.timeMs), ...env } });
+    return { node, kv: new KvClient(node.rest, { retry: false, timeout: '60s' }) };
+  }
 
-  const { node, kv } = await start('b', { env });
-  expect(await restore(node.rest)).toMatchObject({ phase: 'done' });
-  expect(await (await fetch(node.url('days/inexact'))).text()).toBe('1');
-  await kv.put('days/exact', 86_400_000);
-  expect(await kv.call('SchemaCheck', { prefix: 'days/' })).toMatchObject({
-    violations: [{ key: 'days/inexact' }],
+  test('its schema stays in force, and the values that it let pass are restored', async () => {
+    const env = { KVSTORE_BACKUP_FOLDER: join(directory.path, 'backups') };
+    mkdirSync(env.KVSTORE_BACKUP_FOLDER);
+    const source = await start('released', env);
+    const schema = JSON.stringify({ type: 'integer', 'x-unit': 'days' });
+    await source.kv.call('SchemaSet', { prefix: 'new/', schema });
+    await backUp(source.node.rest);
+    await source.node.stop();
+
+    const { node, kv } = await start('restored', env);
+    expect(await restore(node.rest)).toMatchObject({ phase: 'done' });
+    await kv.put('days/exact', DAY_MS);
+    const { violations = [] } = await kv.call('SchemaCheck', { prefix: 'days/' });
+    expect(violations).toMatchObject(recorded.hasInexact ? [{ key: 'days/inexact' }] : []);
+    expect((await kv.get('days/inexact'))?.text()).toBe(recorded.hasInexact ? '1' : undefined);
+    await expect(kv.put('days/negative', -DAY_MS)).rejects.toMatchObject(VIOLATION);
+    await expect(kv.put('new/a', 1.5)).rejects.toMatchObject(VIOLATION);
   });
-  await expect(kv.put('days/negative', -86_400_000)).rejects.toMatchObject(VIOLATION);
-  await expect(kv.put('new/a', 1.5)).rejects.toMatchObject(VIOLATION);
-});
 
-test('while a 0.2.0 node runs, only a schema that it can enforce is stored', async () => {
-  const old = await start('a', released());
-  const { kv } = await start('b', { args: ['--join', old.node.rest] });
-  await eventually(
-    'the new node sets a schema',
-    () => setSchema(kv, 'n/', OF_BOTH).then(Boolean, () => false),
-    60_000,
-  );
-  await expect(setSchema(kv, 'n/', ONLY_NEW)).rejects.toMatchObject({
-    code: 'UNAVAILABLE',
-    message: expect.stringContaining('upgraded') as string,
-  });
-  await old.kv.put('n/a', 1);
-  await expect(old.kv.put('n/a', 1.5)).rejects.toMatchObject(VIOLATION);
-});
-
-test('a 0.2.0 standby waits while there is a schema that it cannot enforce', async () => {
-  const [primary, standby] = await startRegions(directory.path, [{}, { node: released() }]);
-  const [kv, old] = [clientOf(primary.url), clientOf(standby.url)];
-  await standby.mirror('follow');
-  await standby.catchUp();
-  const { schema } = await setSchema(kv, 'n/', ONLY_NEW);
-  expect(schema?.warnings?.at(-1)).toMatch(/standby of that version stops following/);
-  await eventually(
-    'the standby says why it waits',
-    async () => JSON.stringify(await standby.mirror()).includes('upgrade the standby'),
-    60_000,
-  );
-
-  await setSchema(kv, 'n/', OF_BOTH);
-  await standby.catchUp();
-  expect(await standby.mirror('promote')).toMatchObject({ role: 'primary' });
-  await old.put('n/a', 1);
-  await expect(old.put('n/a', 1.5)).rejects.toMatchObject(VIOLATION);
-  expect(await old.call('SchemaGet', { prefix: 'n/', version: 1 })).toMatchObject({
-    schema: { schema: JSON.stringify(ONLY_NEW) },
+  test('its index answers counts, also for a key that it had left out', async () => {
+    const { kv } = await start('released');
+    await kv.addIndex('mail', { prefix: 'u/', fields: ['nocase:/mail'], unique: true });
+    await kv.put('u/c/1', { team: 'red' });
+    expect(await kv.countMatches('team', 'red', { prefix: 'u/c/' })).toBe(1);
+    // 0.2.0 did not count the keys that an index leaves out.
+    expect(await kv.addIndex('team', { prefix: 'u/', fields: ['/team'] })).toMatchObject({
+      keys: 3,
+      leftOutKeys: release === '2176e1d4' ? undefined : 0,
+    });
   });
 });

@@ -8,8 +8,7 @@ import { join } from 'node:path';
 
 /** Long enough for the session of a running gateway to survive a stall of a busy machine. */
 const SESSION_TTL_MS = 15_000;
-/** The bundle of 66b2b92 has minified names. */
-const CONSTANT = /\b(SESSION_TTL_MS|T_n)=6e4\b/g;
+const CONSTANT = /\b(SESSION_TTL_MS)=6e4\b/g;
 
 export function shortenSessions(unpackedPackage: string): void {
   let isShortened = false;

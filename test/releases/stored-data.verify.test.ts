@@ -34,8 +34,7 @@ import {
   clockAt,
   type Recording,
   recording,
-  RELEASES_WITH_INTERRUPTED_STORE,
-  RELEASES_WITH_RESTORED_STORE,
+  releasesWith,
   STORES,
   storeSettings,
   unpackNamedStore,
@@ -275,7 +274,7 @@ describe.each(STORES)('$release, $kind', (store) => {
   }
 });
 
-test.each(RELEASES_WITH_RESTORED_STORE)(
+test.each(releasesWith('restored'))(
   '%s: restored keys keep their versions and times',
   async (release) => {
     const { timeMs, answers } = unpackNamedStore<Pick<Recording, 'timeMs' | 'answers'>>(
@@ -315,7 +314,7 @@ async function inspectSegments() {
   return found;
 }
 
-test.each(RELEASES_WITH_INTERRUPTED_STORE)(
+test.each(releasesWith('interrupted'))(
   '%s: quotas for folders finish their counting, and keep the usage of an upload',
   async (release) => {
     const { timeMs } = unpackNamedStore(release, 'interrupted', directory.path);

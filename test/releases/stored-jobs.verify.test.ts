@@ -3,7 +3,7 @@ import { type Job, type JobCounts, KvClient, type Queue } from '@kvstore/client'
 import { eventually } from '@kvstore/testing';
 import { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-import { clockAt, releasedClient, RELEASES_WITH_JOBS, unpackNamedStore } from './fixtures.ts';
+import { clockAt, releasedClient, releasesWith, unpackNamedStore } from './fixtures.ts';
 import { DELAY_MS, ELECTION, LEADER, QUEUE, SCHEDULE } from './records/job-store.ts';
 
 const directory = directoryForEachTest();
@@ -26,8 +26,9 @@ function setClock(timeMs: number): void {
     .mockImplementation(() => timeMs + Math.round(performance.now() - startMs));
 }
 
-describe.each(RELEASES_WITH_JOBS)('the client of %s', (release) => {
-  test('has stored jobs, ticks and a leader, which this client continues', async () => {
+test.each(releasesWith('job'))(
+  '%s: its client has stored jobs, ticks and a leader, which this client continues',
+  async (release) => {
     const { timeMs } = unpackNamedStore(release, 'job', directory.path);
     const node = await NodeProcess.start({ dataDir: directory.path, env: clockAt(timeMs) });
     setClock(timeMs);
@@ -88,12 +89,14 @@ describe.each(RELEASES_WITH_JOBS)('the client of %s', (release) => {
     const leader = await kv.get(ELECTION, { revision: newestJob!.revision });
     expect(JSON.parse(leader!.text())).toEqual(LEADER);
     expect(fencingToken).toBeGreaterThan(leader!.createRevision);
-  });
+  },
+);
 
+describe('the client of the newest release', () => {
   test('shares a queue with this client: both work, and each attempt runs once', async () => {
     const { rest } = await NodeProcess.start({ dataDir: directory.path });
     await using present = new KvClient(rest, CLIENT);
-    await using released = new (releasedClient(release).KvClient)(rest, CLIENT);
+    await using released = new (releasedClient().KvClient)(rest, CLIENT);
     const queues = [released, present].map((kv) => kv.queue<number>(QUEUE));
     const numbers = Array.from({ length: 200 }, (_, n) => n);
 
@@ -123,7 +126,7 @@ describe.each(RELEASES_WITH_JOBS)('the client of %s', (release) => {
   test('moves jobs without their hints, and this client still finds and removes them', async () => {
     const { rest } = await NodeProcess.start({ dataDir: directory.path });
     await using present = new KvClient(rest, CLIENT);
-    await using released = new (releasedClient(release).KvClient)(rest, CLIENT);
+    await using released = new (releasedClient().KvClient)(rest, CLIENT);
     const [queue, ofReleased] = [present.queue<string>(QUEUE), released.queue<string>(QUEUE)];
     const finish = Promise.withResolvers<void>();
     const started: string[] = [];
@@ -159,7 +162,7 @@ describe.each(RELEASES_WITH_JOBS)('the client of %s', (release) => {
     async (beginner) => {
       const { rest } = await NodeProcess.start({ dataDir: directory.path });
       await using present = new KvClient(rest, CLIENT);
-      await using released = new (releasedClient(release).KvClient)(rest, CLIENT);
+      await using released = new (releasedClient().KvClient)(rest, CLIENT);
       const [first, second] = beginner === 'released' ? [released, present] : [present, released];
       const [ofFirst, ofSecond] = [first.queue<string>(QUEUE), second.queue<string>(QUEUE)];
 

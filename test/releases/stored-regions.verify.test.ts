@@ -9,7 +9,7 @@ import {
   clockAt,
   recording,
   RELEASES_WITH_DEFINITIONS,
-  RELEASES_WITH_PROMOTED_STORE,
+  releasesWith,
   storeSettings,
   unpackNamedStore,
   unpackStore,
@@ -55,7 +55,7 @@ describe.each(RELEASES_WITH_DEFINITIONS)('%s, encrypted', (release) => {
   });
 });
 
-test.each(RELEASES_WITH_PROMOTED_STORE)(
+test.each(releasesWith('promoted'))(
   '%s: an inherited index stays unique, and a namespace from an older disk stays stopped',
   async (release) => {
     const dataDir = directory.path;

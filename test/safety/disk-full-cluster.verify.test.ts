@@ -38,10 +38,14 @@ async function put(cluster: ClusterProcess, key: string): Promise<number> {
   return (await fetch(url, { method: 'PUT', body: VALUE })).status;
 }
 
-test('a leader with a full disk hands over before a write fails, also with a process of an earlier release', async () => {
+test('a leader with a full disk hands over before a write fails, also with processes of the newest release', async () => {
   giveSmallDisks('node-1');
   const current = ['gateway-1', 'consensus-1', 'consensus-2', 'storage-1', 'storage-2'];
-  const { cluster } = await MixedCluster.start(directory.path, { gateways: 1, current });
+  const mixed = await MixedCluster.start(directory.path, { gateways: 1 });
+  const { cluster } = mixed;
+  await mixed.replace('current', ...current);
+  await cluster.untilReady();
+  await cluster.untilEqual();
   expect(await cluster.command('transfer', 'node-1')).toMatchObject({ code: 0 });
   await fillDisk(ballastOf('node-1'));
   const answers = new Set<number>();

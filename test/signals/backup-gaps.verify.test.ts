@@ -3,7 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { globSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { releasedMain, releasedNode } from '../releases/fixtures.ts';
+import { clockAt, storeSettings, unpackNamedStore } from '../releases/fixtures.ts';
+import { ONE_MEMBER } from '../releases/records/backed-up-store.ts';
 import { ClusterProcess } from '../support/cluster-process.ts';
 import { installedPackage, startInstalled } from '../support/installed-package.ts';
 import type { NodeProcess } from '../support/node-process.ts';
@@ -14,6 +15,8 @@ type Variables = Readonly<Record<string, string>>;
 type Store = Pick<NodeProcess, 'rest'> & { stop(): Promise<unknown> };
 
 const WITH_A_GAP = [{ state: 'restorable' }, { state: 'gap' }, { state: 'restorable' }];
+/** After this time, the sessions of stopped gateways have expired. */
+const LATER_MS = 600_000;
 
 const directory = directoryForEachTest();
 const path = (...names: readonly string[]): string => join(directory.path, ...names);
@@ -89,20 +92,10 @@ test('log that is compacted while backups are off is a gap', async () => {
   await expectTrueGap(node);
 });
 
-async function startSingle(env: Variables, isOld = false): Promise<Store> {
-  return startInstalled({
-    dataDir: path('node'),
-    env,
-    ...(isOld && { program: releasedNode('2176e1d4') }),
-  });
-}
-
-async function startMember(env: Variables, isOld = false): Promise<Store> {
-  const main = isOld
-    ? releasedMain('2176e1d4', 'supervisor')
-    : (await installedPackage()).supervisor;
-  const args = ['--layout', 'nodes', '--nodes', '1', '--nats', '1'];
-  const cluster = await ClusterProcess.start({ dataDir: path('cluster'), args, env, main });
+async function startMember(env: Variables): Promise<Store> {
+  const { supervisor: main } = await installedPackage();
+  const options = { dataDir: path('cluster'), args: ONE_MEMBER, env, main };
+  const cluster = await ClusterProcess.start(options);
   return { rest: cluster.http[0] as string, stop: () => cluster.stop() };
 }
 
@@ -111,13 +104,14 @@ function newKey(name: string): string {
   return path(name);
 }
 
-/** Makes a backup with 0.2.0, and then a write with this version that no service archives. */
-async function upgradeWithoutBackups(startStore: typeof startSingle) {
-  const backups = { ...withBackups(), KVSTORE_BACKUP_KEY_FILE: newKey('backup.key') };
+/** Unpacks a store that 0.2.0 has backed up, and makes a write with this version that no service archives. */
+async function upgradeWithoutBackups(kind: 'node' | 'member') {
+  const { timeMs } = unpackNamedStore('2176e1d4', `backed-up-${kind}`, directory.path);
+  const clock = clockAt(timeMs + LATER_MS);
+  const startStore = (env: Variables): Promise<Store> =>
+    (kind === 'node' ? start : startMember)({ ...clock, ...env });
+  const backups = storeSettings(directory.path, 'plain');
   const encryption = { KVSTORE_ENCRYPTION_KEY_FILE: newKey('master.key') };
-  const old = await startStore(backups, true);
-  await succeed(old, 'backup now');
-  await old.stop();
   const plain = await startStore({});
   await succeed(plain, 'put unarchived 1');
   await plain.stop();
@@ -126,13 +120,10 @@ async function upgradeWithoutBackups(startStore: typeof startSingle) {
   return { store, resumeBackups };
 }
 
-test.each([
-  ['a single node', startSingle],
-  ['a member', startMember],
-])(
-  'a reseal of %s that was upgraded from 0.2.0 keeps the unarchived log',
-  async (_, startStore) => {
-    const { store, resumeBackups } = await upgradeWithoutBackups(startStore);
+test.each(['node', 'member'] as const)(
+  'a reseal of a %s that was upgraded from 0.2.0 keeps the unarchived log',
+  async (kind) => {
+    const { store, resumeBackups } = await upgradeWithoutBackups(kind);
     await fetch(`${store.rest}/api/v1/admin/encryption/reseal`, { method: 'POST' });
     await untilPrinted(
       store,
@@ -147,7 +138,7 @@ test.each([
 );
 
 test('log that a reseal was told to discard is a gap', async () => {
-  const { store, resumeBackups } = await upgradeWithoutBackups(startSingle);
+  const { store, resumeBackups } = await upgradeWithoutBackups('node');
   await succeed(store, 'encryption reseal --discard-unarchived');
   const resumed = await resumeBackups();
   for (let piece = 0; piece < 2; piece++) await writeAndVerify(resumed);

@@ -31,14 +31,14 @@ async function joinWithoutMount(name: string, first: NodeProcess): Promise<NodeP
   return node;
 }
 
-test.each(['this version', '0.3.0'])(
+test.each(['this version', 'the newest release'])(
   'a standby without the mount is reported, and does not replace the backups of %s',
   async (version) => {
     mkdirSync(path('backups'));
-    const isReleased = version === '0.3.0';
+    const isReleased = version === 'the newest release';
     const options = { dataDir: path('node-1'), env: env() };
     const first = await startInstalled(
-      isReleased ? { ...options, program: releasedNode('f2b7a88e') } : options,
+      isReleased ? { ...options, program: releasedNode() } : options,
     );
     await succeed(first, 'backup now');
     const second = await joinWithoutMount('node-2', first);

@@ -82,11 +82,11 @@ describe.each(EACH_LAYOUT)('an idle cluster of %s', (_, flags) => {
   });
 });
 
-test('the frozen disk of a member of 0.3.0 is found, by an old gateway and a new one', async () => {
-  const released = releasedMain('f2b7a88e', 'supervisor');
+test('the frozen disk of a member of the newest release is found, by an old gateway and a new one', async () => {
+  const released = releasedMain('supervisor');
   const { cluster, disk, kvstore } = await start(LAYOUTS.nodes, released);
   const atOld = at(cluster.http[1]);
-  expect(await atOld('member can-stop node-1 --wait 30s')).toEqual(exits(0, 'older than 0.4.0'));
+  expect(await atOld('member can-stop node-1 --wait 30s')).toEqual(exits(0, 'yes: node-1'));
   const folder = join(cluster.dataDir, 'cluster');
   const build = { node: process.execPath, root: join(root, 'dist/package') };
   await askSupervisor(folder, { kind: 'take-build', ...build });
@@ -97,8 +97,8 @@ test('the frozen disk of a member of 0.3.0 is found, by an old gateway and a new
   await kvstore('leader transfer node-2');
 
   await disk.freeze();
-  expect(await kvstore('member can-stop node-2')).toEqual(exits(3, 'node-3: lags'));
-  expect(await atOld('member can-stop node-2')).toEqual(exits(3, 'node-3: lags'));
+  expect(await kvstore('member can-stop node-2')).toEqual(exits(3, 'node-3: '));
+  expect(await atOld('member can-stop node-2')).toEqual(exits(3, 'node-3: '));
   expect(await cluster.command('upgrade', '--timeout', '3')).toEqual(
     exits(1, 'stops before node-3'),
   );

@@ -7,7 +7,8 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
-import { releasedPackage } from '../../releases/fixtures.ts';
+import { clockAt, releasesWith, unpackNamedStore } from '../../releases/fixtures.ts';
+import { FLUSHES, ROUNDS } from '../../releases/records/unsealed-cluster.ts';
 import { ClusterProcess, EACH_LAYOUT } from '../../support/cluster-process.ts';
 import { kvstore } from '../../support/command-line.ts';
 import {
@@ -24,8 +25,8 @@ import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
 
 const TEST_MS = 300_000;
 const STEP_MS = 90_000;
-/** Compression could hide plain text from the search. */
-const FLUSHES = { KVSTORE_MEMTABLE_SIZE: '1MB', KVSTORE_COMPRESSION: 'none' };
+/** After this time, the sessions of stopped gateways have expired. */
+const LATER_MS = 600_000;
 
 const directory = directoryForEachTest();
 let dataDir: string;
@@ -90,14 +91,14 @@ test.each(EACH_LAYOUT)(
   TEST_MS,
 );
 
-test.each(EACH_LAYOUT)(
-  '%s: a store of 540eda48 has no plain text after a reseal',
-  async (layout, args) => {
-    const main = join(releasedPackage('540eda48'), 'dist/supervisor/main.js');
-    let cluster = await ClusterProcess.start({ dataDir, args, env: FLUSHES, main });
-    for (const round of ['a', 'b']) await writeMarkers(restOf(cluster), round);
-    await cluster.untilEqual();
-    await cluster.stop();
+const UNSEALED = EACH_LAYOUT.flatMap(([layout, args]) =>
+  releasesWith(`unsealed-${layout}`).map((release) => [release, layout, args] as const),
+);
+
+test.each(UNSEALED)(
+  '%s, %s: a released store has no plain text after a reseal',
+  async (release, layout, args) => {
+    const { timeMs } = unpackNamedStore(release, `unsealed-${layout}`, dataDir);
     const holders = [
       'node-2/consensus',
       'node-2/storage',
@@ -105,20 +106,18 @@ test.each(EACH_LAYOUT)(
     ];
     for (const holder of holders) expect(filesWithMarker(join(dataDir, holder))).not.toEqual([]);
 
-    cluster = await started(args, { KVSTORE_ENCRYPTION_KEY_FILE: key });
+    const env = { ...clockAt(timeMs + LATER_MS), KVSTORE_ENCRYPTION_KEY_FILE: key };
+    const cluster = await started(args, env);
     await eventually(
       'the upgrade is complete',
-      async () => {
-        const status = await cluster.status();
-        return (status.feature_level ?? 0) >= 9;
-      },
+      async () => (await cluster.status()).feature_level === FEATURE_LEVEL,
       STEP_MS,
     );
     expect(await encryptionOf(restOf(cluster))).toMatchObject({ enabled: true, complete: false });
-    // That release did not store that it has no backups.
+    // 0.1.0 did not store that it has no backups.
     await reseal(restOf(cluster), '--discard-unarchived');
     expect(filesWithMarker(dataDir)).toEqual([]);
-    await expectMarkers(restOf(cluster), 'a', 'b');
+    await expectMarkers(restOf(cluster), ...ROUNDS);
     cluster.expectNothingForbidden();
   },
   TEST_MS,

@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Dice } from '@kvstore/testing';
 import { satisfies } from 'semver';
-import { NEWEST_RELEASE, releasedPackage } from '../../releases/fixtures.ts';
+import { releasedPackage } from '../../releases/fixtures.ts';
 import { bulkAction } from './actions/catalogue.ts';
 import { Caller } from './callers/caller.ts';
 import { CallerFaults } from './callers/caller-faults.ts';
@@ -45,7 +45,7 @@ export async function runModel(
   const circumstances = circumstancesOf(seed);
   const { layout } = circumstances;
   const dice = diceOf(seed, 'run');
-  const build = circumstances.age === 'released' ? releasedPackage(NEWEST_RELEASE) : product.build;
+  const build = circumstances.age === 'released' ? releasedPackage() : product.build;
   const deployment = await (layout === 'standalone'
     ? startStandalone(circumstances, build)
     : startCluster(layout, circumstances, build, dice));

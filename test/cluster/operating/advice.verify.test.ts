@@ -8,7 +8,6 @@ import { ClusterProcess, EACH_LAYOUT } from '../../support/cluster-process.ts';
 import { runCli } from '../../support/command-line.ts';
 import { manyKey, putMany } from '../../support/workloads/many-keys.ts';
 import { NodeProcess } from '../../support/node-process.ts';
-import { MixedCluster } from '../../releases/upgrades/mixed-cluster.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 
 const KEYS = 10_000;
@@ -80,16 +79,6 @@ test.each(EACH_LAYOUT)('in the layout %s, each node is tuned and advised', async
   await eventually('the status shows the pools', async () => {
     const { stdout } = await kvstore(endpoint, 'status');
     return stdout.match(/^\s*node-\d +[\d.]+ MB +[\d.]+ [KM]?B +[\d.]+ [KM]?B$/gm)?.length === 3;
-  });
-  await cluster.stop();
-});
-
-test('a storage of an earlier release is named as unchecked', async () => {
-  const current = ['gateway-1', 'consensus-1'];
-  const { cluster } = await MixedCluster.start(directory.path, { nodes: 1, gateways: 1, current });
-  await eventually('it is named', async () => {
-    const { stdout, stderr } = await kvstore(cluster.http[0] as string, 'advise');
-    return stdout === 'no findings\n' && stderr.includes('node-1: its storage is too old');
   });
   await cluster.stop();
 });

@@ -1,14 +1,14 @@
-/** A cluster of a release tries this version with the level held, and goes back, while clients write. */
+/** A cluster of the newest release tries this version with the level held, and goes back, while clients write. */
 import { execFile } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { ClusterProcess } from '../../support/cluster-process.ts';
+import { ClusterProcess, EACH_LAYOUT } from '../../support/cluster-process.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
-import { NEWEST_RELEASE, RELEASED_LEVELS, releasedMain } from '../fixtures.ts';
+import { NEWEST_LEVEL, releasedMain } from '../fixtures.ts';
 import { call } from '../records/every-record.ts';
-import { expectHeldAt, expectReleased, untilLevel } from './held-level.ts';
+import { expectHeld, expectReleased, untilLevel } from './held-level.ts';
 
 /** Three rolling upgrades, and the expiry of sessions after them. */
 const TIMEOUT_MS = 900_000;
@@ -19,16 +19,10 @@ async function versionOf(rest: string): Promise<string> {
   return ((await (await call(rest, 'admin/status')).json()) as { version: string }).version;
 }
 
-test.each([
-  [NEWEST_RELEASE, 'nodes'],
-  [NEWEST_RELEASE, 'services'],
-  ['de9cc9d3', 'nodes'],
-  ['de9cc9d3', 'services'],
-] as const)(
-  '%s, %s: no write is lost on the way back, and the level rises without the limit',
-  async (release, layout) => {
-    const level = RELEASED_LEVELS[release];
-    const main = releasedMain(release, 'supervisor');
+test.each(EACH_LAYOUT)(
+  '%s: no write is lost on the way back, and the level rises without the limit',
+  async (layout) => {
+    const main = releasedMain('supervisor');
     const dataDir = join(directory.path, 'cluster');
     const configFile = join(directory.path, 'kvstore.yaml');
     // With backups, a process other than a gateway can raise the level, too.
@@ -40,22 +34,22 @@ test.each([
     writeFileSync(configFile, '{}');
     const cluster = await ClusterProcess.start({ dataDir, env, main, args: ['--layout', layout] });
     const [rest = ''] = cluster.http;
-    await untilLevel(rest, level);
+    await untilLevel(rest, NEWEST_LEVEL);
     const releasedVersion = await versionOf(rest);
     const writers = new NumberedWriters(cluster, 2, {}, 50);
     const upgradeWithLimit = async (): Promise<void> => {
-      writeFileSync(configFile, `feature_level_limit: ${level}`);
+      writeFileSync(configFile, `feature_level_limit: ${NEWEST_LEVEL}`);
       expect(await cluster.command('upgrade')).toMatchObject({ code: 0 });
     };
 
     await upgradeWithLimit();
     expect(await versionOf(rest)).not.toBe(releasedVersion);
-    await expectHeldAt(rest, level);
+    await expectHeld(rest);
 
     writeFileSync(configFile, '{}');
     await promisify(execFile)(process.execPath, [main, 'upgrade', '--data-dir', dataDir]);
     expect(await versionOf(rest)).toBe(releasedVersion);
-    await untilLevel(rest, level);
+    await untilLevel(rest, NEWEST_LEVEL);
     expect((await writers.stop()).writes).toBeGreaterThan(0);
     cluster.expectAllRun();
     await cluster.untilEqual();

@@ -1,8 +1,8 @@
-/** What a store shows and refuses while `feature_level_limit` holds it at the level of a release. */
+/** What a store shows while `feature_level_limit` holds it at the level of the newest release. */
 import { FEATURE_LEVEL, LEVEL_FEATURES } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
+import { NEWEST_LEVEL } from '../fixtures.ts';
 import { call } from '../records/every-record.ts';
-import { FOLDERS_AND_ORDER_LEVEL } from '../records/folders-and-order.ts';
 
 /** Long enough for the sessions of stopped gateways to expire on a busy machine. */
 const SETTLES_MS = 180_000;
@@ -28,24 +28,11 @@ export async function untilLevel(rest: string, level: number): Promise<LevelStat
   return status;
 }
 
-/** Needs `FOLDERS_AND_ORDER_LEVEL`. */
-export function setFolderQuota(rest: string): Promise<Response> {
-  const json = { prefix: 'tried/', keys: 2 };
-  return call(rest, 'admin/folder-quotas/tried', { method: 'PUT', json });
-}
-
-export async function expectHeldAt(rest: string, level: number): Promise<void> {
-  await untilLevel(rest, level);
-  const answer = await setFolderQuota(rest);
-  const isRefused = level < FOLDERS_AND_ORDER_LEVEL;
-  expect({
-    isOk: answer.ok,
-    namesRemedy: (await answer.text()).includes('restart without feature_level_limit'),
-  }).toEqual({ isOk: !isRefused, namesRemedy: isRefused });
-  const status = await untilLevel(rest, level);
-  expect(status.feature_level_limit).toBe(level);
+export async function expectHeld(rest: string): Promise<void> {
+  const status = await untilLevel(rest, NEWEST_LEVEL);
+  expect(status.feature_level_limit).toBe(NEWEST_LEVEL);
   const waiting = Object.entries(LEVEL_FEATURES)
-    .filter(([needed]) => Number(needed) > level)
+    .filter(([needed]) => Number(needed) > NEWEST_LEVEL)
     .map(([needed, feature]) => `${feature} (level ${needed})`);
   expect(status.waiting_for_level).toEqual(waiting);
 }
@@ -53,5 +40,4 @@ export async function expectHeldAt(rest: string, level: number): Promise<void> {
 export async function expectReleased(rest: string): Promise<void> {
   const status = await untilLevel(rest, FEATURE_LEVEL);
   expect(status.feature_level_limit).toBeNull();
-  expect((await setFolderQuota(rest)).ok).toBe(true);
 }

@@ -1,15 +1,16 @@
-/** A release opens its data again after this version has served, recovered or restored it. */
+/** The newest release opens its data again after this version has served, recovered or restored it. */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { CLI_MAIN, kvstore, runCli } from '../../support/command-line.ts';
 import { NodeProcess } from '../../support/node-process.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import {
   clockAt,
+  NEWEST_LEVEL,
   NEWEST_RELEASE,
   recording,
-  RELEASED_LEVELS,
   releasedMain,
   releasedNode,
   type ReleasedStore,
@@ -18,16 +19,14 @@ import {
 } from '../fixtures.ts';
 import { backUp, untilArchived } from '../records/backups.ts';
 import { call, readEveryRecord, senderTo } from '../records/every-record.ts';
-import { FOLDERS_AND_ORDER_LEVEL } from '../records/folders-and-order.ts';
-import { expectHeldAt, expectReleased, setFolderQuota, untilLevel } from './held-level.ts';
+import { expectHeld, expectReleased, untilLevel } from './held-level.ts';
 
 const STORES: readonly ReleasedStore[] = [
   { release: NEWEST_RELEASE, kind: 'plain' },
-  { release: '5aa8b6ef', kind: 'plain' },
-  { release: 'de9cc9d3', kind: 'plain' },
-  { release: 'de9cc9d3', kind: 'encrypted' },
+  { release: NEWEST_RELEASE, kind: 'encrypted' },
 ];
-/** Large enough for a value file, whose references change with level 28. */
+const LIMIT = String(NEWEST_LEVEL);
+/** Large enough for a value file. */
 const LARGE = 'large '.repeat(40_000);
 
 const directory = directoryForEachTest();
@@ -44,21 +43,20 @@ async function valueOf({ rest }: NodeProcess, key: string): Promise<string> {
 }
 
 test.each(STORES)(
-  '$release, $kind: what was written with the level held is there after the rollback',
+  '$kind: what was written with the level held is there after the rollback',
   async (store) => {
-    const level = RELEASED_LEVELS[store.release];
     const { lease, answers } = recording(store);
     const options = unpacked(store);
-    const held = { ...options, args: ['--feature-level-limit', String(level)] };
+    const held = { ...options, args: ['--feature-level-limit', LIMIT] };
     // The first write ends up in a segment, and the second only in the log.
     for (const end of ['stop', 'kill'] as const) {
       const node = await NodeProcess.start(held);
-      await expectHeldAt(node.rest, level);
+      await expectHeld(node.rest);
       await senderTo(node.rest)('PUT', `keys/before-${end}`, { body: LARGE });
       await node[end]();
     }
 
-    const released = await NodeProcess.start({ ...options, program: releasedNode(store.release) });
+    const released = await NodeProcess.start({ ...options, program: releasedNode() });
     expect(await readEveryRecord(released.rest, lease)).toMatchObject(answers);
     expect(await valueOf(released, 'before-stop')).toBe(LARGE);
     expect(await valueOf(released, 'before-kill')).toBe(LARGE);
@@ -70,45 +68,39 @@ test.each(STORES)(
   },
 );
 
-test.each([...STORES, { release: 'f2b7a88e', kind: 'plain' } as const])(
-  '$release, $kind: it opens a copy that this version has recovered',
-  async (store) => {
-    const options = unpacked(store);
-    const level = RELEASED_LEVELS[store.release];
-    const words = ['recover', '--data-dir', join(directory.path, 'data'), '--older-copy', '--yes'];
-    const { stdout } = await runCli(words, { env: options.env });
-    expect(stdout).toContain(`feature level   stays ${level}`);
-    const node = await NodeProcess.start({ ...options, program: releasedNode(store.release) });
-    await untilLevel(node.rest, level);
-    await senderTo(node.rest)('PUT', 'keys/new', { body: 'new' });
-    expect((await call(node.rest, 'keys/large')).status).toBe(200);
-  },
-);
+test.each(STORES)('$kind: it opens a copy that this version has recovered', async (store) => {
+  const options = unpacked(store);
+  const words = ['recover', '--data-dir', join(directory.path, 'data'), '--older-copy', '--yes'];
+  const { stdout } = await runCli(words, { env: options.env });
+  expect(stdout).toContain(`feature level   stays ${LIMIT}`);
+  const node = await NodeProcess.start({ ...options, program: releasedNode() });
+  await untilLevel(node.rest, NEWEST_LEVEL);
+  await senderTo(node.rest)('PUT', 'keys/new', { body: 'new' });
+  expect((await call(node.rest, 'keys/large')).status).toBe(200);
+});
 
 test.each(STORES)(
-  '$release, $kind: it opens a backup of the held store, restored by either version',
+  '$kind: it opens a backup of the held store, restored by either version',
   async (store) => {
     const options = unpacked(store);
-    const limit = String(RELEASED_LEVELS[store.release]);
-    const held = await NodeProcess.start({ ...options, args: ['--feature-level-limit', limit] });
+    const held = await NodeProcess.start({ ...options, args: ['--feature-level-limit', LIMIT] });
     await senderTo(held.rest)('PUT', 'keys/in-backup', { body: LARGE });
     await backUp(held.rest);
     await senderTo(held.rest)('PUT', 'keys/in-log', { body: 'archived' });
     await untilArchived(held.metrics);
     await held.stop();
 
-    const commandLines = { current: CLI_MAIN, released: releasedMain(store.release, 'cli') };
+    const commandLines = { current: CLI_MAIN, released: releasedMain('cli') };
     for (const [name, main] of Object.entries(commandLines)) {
       const dataDir = join(directory.path, name);
       const words = [main, 'restore', '--data-dir', join(dataDir, 'data')];
       // For an index on `create_revision`, this version would raise the level.
-      const needsLimit = name === 'current' && Number(limit) >= FOLDERS_AND_ORDER_LEVEL;
       await promisify(execFile)(process.execPath, words, {
-        env: { ...options.env, ...(needsLimit && { KVSTORE_FEATURE_LEVEL_LIMIT: limit }) },
+        env: { ...options.env, ...(name === 'current' && { KVSTORE_FEATURE_LEVEL_LIMIT: LIMIT }) },
       });
       // Without a destination, the restored store adds no backups to those that are read next.
       const env = { ...options.env, KVSTORE_BACKUP_FOLDER: '', KVSTORE_BACKUP_KEY: '' };
-      const node = await NodeProcess.start({ dataDir, env, program: releasedNode(store.release) });
+      const node = await NodeProcess.start({ dataDir, env, program: releasedNode() });
       expect(await valueOf(node, 'in-backup')).toBe(LARGE);
       expect(await valueOf(node, 'in-log')).toBe('archived');
       await node.stop();
@@ -118,20 +110,20 @@ test.each(STORES)(
 
 test('a new store stops at the limit, and `kvstore status` says what waits', async () => {
   const options = { dataDir: directory.path };
-  const node = await NodeProcess.start({ ...options, env: { KVSTORE_FEATURE_LEVEL_LIMIT: '26' } });
+  const node = await NodeProcess.start({ ...options, env: { KVSTORE_FEATURE_LEVEL_LIMIT: LIMIT } });
   const { output } = await kvstore(node.rest, 'status');
-  expect(output).toMatch(/feature.level +26\nfeature.level.limit +26\n/);
-  expect(output).toMatch(/waiting.for.level .*quotas for each folder \(level 30\)/);
+  expect(output).toMatch(new RegExp(`feature.level +${LIMIT}\nfeature.level.limit +${LIMIT}\n`));
+  expect(output).toMatch(new RegExp(`waiting.for.level .*\\(level ${FEATURE_LEVEL}\\)`));
   await node.stop();
-  const released = await NodeProcess.start({ ...options, program: releasedNode('de9cc9d3') });
-  await untilLevel(released.rest, 26);
+  const released = await NodeProcess.start({ ...options, program: releasedNode() });
+  await untilLevel(released.rest, NEWEST_LEVEL);
 });
 
-test('a limit below the level of the store is a warning, and takes no feature away', async () => {
+test('a limit below the level of the store is a warning, and does not lower it', async () => {
   const options = { dataDir: directory.path };
   await (await NodeProcess.start(options)).stop();
-  const node = await NodeProcess.start({ ...options, args: ['--feature-level-limit', '26'] });
-  expect((await setFolderQuota(node.rest)).ok).toBe(true);
+  const node = await NodeProcess.start({ ...options, args: ['--feature-level-limit', LIMIT] });
+  await untilLevel(node.rest, FEATURE_LEVEL);
   const { output } = await kvstore(node.rest, 'status');
-  expect(output).toContain('feature_level_limit is 26, but the store has level');
+  expect(output).toContain(`feature_level_limit is ${LIMIT}, but the store has level`);
 });

@@ -8,8 +8,6 @@ import { runCluster } from '../../../apps/supervisor/src/cluster/run-cluster.ts'
 import type { Program } from '../../../apps/supervisor/src/processes/supervised-process.ts';
 
 const SCRIPT = `
-# The release does not know it.
-unset KVSTORE_CLUSTER_SECRET_ALSO_FILE
 name="$1-\${KVSTORE_GATEWAY_NAME:-$KVSTORE_NODE_ID}"
 name="$1-\${name##*-}"
 builds="$KVSTORE_DATA_DIR/builds"

@@ -1,4 +1,4 @@
-/** A cluster of services in which each process is either of the first release, 66b2b92, or of this build. */
+/** A cluster of services in which each process is either of the newest release or of this build. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
@@ -6,7 +6,8 @@ import { askSupervisor } from '../../../apps/supervisor/src/cluster/control-sock
 import { ClusterProcess } from '../../support/cluster-process.ts';
 import { root } from '../../support/node-process.ts';
 import { type StoredState, storedState } from '../../support/stored/stored-state.ts';
-import { releasedPackage } from '../fixtures.ts';
+import { NEWEST_LEVEL, releasedPackage } from '../fixtures.ts';
+import { untilFeatureLevel } from '../records/every-feature.ts';
 
 const MAIN = join(import.meta.dirname, 'mixed-cluster-main.ts');
 
@@ -20,7 +21,6 @@ type Build = 'released' | 'current';
 interface MixedClusterOptions {
   readonly nodes?: number;
   readonly gateways?: number;
-  readonly current?: readonly string[];
 }
 
 /** A cluster whose processes are of the release at first, each of which can be replaced. */
@@ -31,27 +31,25 @@ export class MixedCluster {
     this.cluster = cluster;
   }
 
-  /**
-   * Resolves when the whole cluster serves. `current` lists the processes that run this build from
-   * the start.
-   */
+  /** Resolves when the whole cluster serves, at the feature level of the release. */
   static async start(
     dataDir: string,
-    { nodes = 3, gateways = 2, current = [] }: MixedClusterOptions = {},
+    { nodes = 3, gateways = 2 }: MixedClusterOptions = {},
   ): Promise<MixedCluster> {
     const counts = ['--nodes', String(nodes), '--gateways', String(gateways)];
     mkdirSync(join(dataDir, 'builds'), { recursive: true });
-    writeFileSync(join(dataDir, 'builds/default'), releasedPackage('66b2b92'));
-    for (const name of current) writeFileSync(join(dataDir, 'builds', name), root);
+    writeFileSync(join(dataDir, 'builds/default'), releasedPackage());
     const args = [...counts, '--no-restart'];
-    return new MixedCluster(await ClusterProcess.start({ dataDir, args, main: MAIN }));
+    const cluster = await ClusterProcess.start({ dataDir, args, main: MAIN });
+    await untilFeatureLevel(cluster.http[0] as string, NEWEST_LEVEL);
+    return new MixedCluster(cluster);
   }
 
   /** Gracefully stops each named process in turn, if it runs, and starts it from `build`. */
   async replace(build: Build, ...names: readonly string[]): Promise<void> {
     for (const name of names) {
       if (this.cluster.member(name).state === 'running') await this.#tell('stop', name);
-      const folder = build === 'current' ? root : releasedPackage('66b2b92');
+      const folder = build === 'current' ? root : releasedPackage();
       writeFileSync(join(this.cluster.dataDir, 'builds', name), folder);
       await this.#tell('start', name);
     }

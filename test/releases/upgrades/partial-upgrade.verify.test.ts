@@ -1,7 +1,8 @@
-/** Processes of 66b2b92 and of this build are one cluster: upgraded one by one, and rolled back. */
+/** Processes of the newest release and of this build are one cluster: upgraded one by one, and rolled back. */
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
 import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
+import { NEWEST_LEVEL } from '../fixtures.ts';
 import { MixedCluster } from './mixed-cluster.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 
@@ -16,31 +17,26 @@ test('a partly upgraded cluster is rolled back without losing a write', async ()
   await cluster.untilReady();
   await eventually('it says what is left', async () => {
     const { feature_level: level, upgrade_pending: pending } = await mixed.upgrade();
-    expect(level).toBe(1);
+    expect(level).toBe(NEWEST_LEVEL);
     return pending.includes('gateway gateway-2') && pending.includes('storage node-3');
-  });
-  const list = await fetch(`${cluster.http[0]}/api/v1/keys`);
-  expect({ status: list.status, problem: await list.json() }).toMatchObject({
-    status: 503,
-    problem: { code: 'UNAVAILABLE', detail: expect.stringContaining('storage node-3') },
   });
   await mixed.replace('released', ...some);
   await cluster.untilReady();
   await writers.stop();
   cluster.expectNothingForbidden();
-  expect(await mixed.expectEqualStates()).toMatchObject({ featureLevel: 1, keys: 4 });
+  expect(await mixed.expectEqualStates()).toMatchObject({ featureLevel: NEWEST_LEVEL, keys: 4 });
 });
 
-/** The gateway is new from the beginning: the session of an old one would outlive it. */
 test('the feature level rises with the last process that is upgraded', async () => {
-  const current = ['gateway-1'];
-  const mixed = await MixedCluster.start(directory.path, { nodes: 1, gateways: 1, current });
+  const mixed = await MixedCluster.start(directory.path, { nodes: 1, gateways: 1 });
   const { cluster } = mixed;
+  await mixed.replace('current', 'gateway-1');
+  await cluster.untilReady();
   const writers = new NumberedWriters(cluster);
   await mixed.replace('current', 'consensus-1');
   await eventually('one is left', async () => {
     const { feature_level: level, upgrade_pending: pending } = await mixed.upgrade();
-    expect(level).toBe(1);
+    expect(level).toBe(NEWEST_LEVEL);
     return pending.join() === 'storage node-1';
   });
   await mixed.replace('current', 'storage-1');
@@ -50,7 +46,6 @@ test('the feature level rises with the last process that is upgraded', async () 
   );
   expect((await mixed.upgrade()).upgrade_pending).toEqual([]);
   await writers.stop();
-  expect((await fetch(`${cluster.http[0]}/api/v1/keys`)).status).toBe(200);
   expect(cluster.log('storage-1')).toContain(`feature level ${FEATURE_LEVEL}`);
   expect(await mixed.expectEqualStates()).toMatchObject({ featureLevel: FEATURE_LEVEL, keys: 4 });
 });

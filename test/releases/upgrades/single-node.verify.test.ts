@@ -1,22 +1,15 @@
-/**
- * Tests when the feature level of a single node rises, and for how long a release can open its data
- * again.
- */
+/** Tests when the feature level of a single node rises, and whether the newest release can open its data again. */
 import { join } from 'node:path';
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { NodeProcess } from '../../support/node-process.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { call, readEveryRecord, senderTo } from '../records/every-record.ts';
-import {
-  expectCounterWrite,
-  expectReleasedData,
-  unpackReleasedData,
-} from '../first-release-data.ts';
+import { expectReleasedData, unpackReleasedData } from '../first-release-data.ts';
 import {
   clockAt,
+  NEWEST_LEVEL,
   NEWEST_RELEASE,
   recording,
-  RELEASED_LEVELS,
   releasedNode,
   storeSettings,
   unpackStore,
@@ -30,50 +23,6 @@ async function featureLevel(node: NodeProcess): Promise<unknown> {
   expect(answer.upgrade_pending).toEqual([]);
   return answer.feature_level;
 }
-
-test('66b2b92 opens its data again until an operation is used that it does not know', async () => {
-  unpackReleasedData('one-node', join(directory.path, 'data'));
-  const dataDir = directory.path;
-  const released = { dataDir, program: releasedNode('66b2b92') };
-
-  let node = await NodeProcess.start({ dataDir });
-  await expectCounterWrite(node.rest, 22);
-  const removed = await fetch(node.url('greeting'), { method: 'DELETE' });
-  expect(removed.status).toBe(204);
-  expect((await fetch(`${node.rest}/api/v1/keys`)).status).toBe(200);
-  expect(await featureLevel(node)).toBe(1);
-  expect(node.output).not.toContain('feature level');
-  await node.stop();
-
-  node = await NodeProcess.start(released);
-  expect((await fetch(node.url('greeting'))).status).toBe(404);
-  const put = await fetch(node.url('greeting'), { method: 'PUT', body: 'by the release' });
-  expect(put.status).toBe(201);
-  await node.stop();
-
-  node = await NodeProcess.start({ dataDir });
-  const range = await fetch(`${node.rest}/api/v1/keys?prefix=order`, { method: 'DELETE' });
-  expect(await range.json()).toMatchObject({ deleted: 1 });
-  expect(await featureLevel(node)).toBe(FEATURE_LEVEL);
-  expect(node.output).toContain(
-    `feature level ${FEATURE_LEVEL} now: earlier versions no longer open it`,
-  );
-  for (const end of ['kill', 'stop'] as const) {
-    await node[end]();
-    const { code, output } = await NodeProcess.startFails(released);
-    expect(code).not.toBe(0);
-    // A kill may come before the directory has its new format. Then the release finds the entry in the log.
-    const isNewFormat =
-      /has format 2, this version reads 1 .* Start it with the version that wrote it/.test(output);
-    const isNewEntry = output.includes(`needs feature level ${FEATURE_LEVEL}`);
-    expect(isNewFormat || (end === 'kill' && isNewEntry)).toBe(true);
-    node = await NodeProcess.start({ dataDir });
-    expect(await (await fetch(node.url('greeting'))).text()).toBe('by the release');
-    expect((await fetch(node.url('order'))).status).toBe(404);
-    expect(await featureLevel(node)).toBe(FEATURE_LEVEL);
-  }
-  await node.stop();
-});
 
 test('the history that 66b2b92 has written can be read until a rule is set', async () => {
   unpackReleasedData('one-node', join(directory.path, 'data'));
@@ -102,27 +51,6 @@ test('data that begins with this version has the newest level, and keeps a day o
   await node.stop();
 });
 
-test.each(['f2b7a88e', 'de9cc9d3', '5aa8b6ef'] as const)(
-  '%s refuses its data after an upgrade, and leaves it intact',
-  async (release) => {
-    const store = { release, kind: 'plain' } as const;
-    const { timeMs, lease, answers } = recording(store);
-    unpackStore(store, directory.path);
-    const env = { ...clockAt(timeMs), ...storeSettings(directory.path, store.kind) };
-    const options = { dataDir: directory.path, env };
-    const upgraded = await NodeProcess.start(options);
-    await senderTo(upgraded.rest)('PUT', 'keys/new', { body: 'new' });
-    await upgraded.stop();
-
-    await expect(
-      NodeProcess.start({ ...options, program: releasedNode(store.release) }),
-    ).rejects.toThrow('DATA_DIR_OF_NEWER_VERSION');
-    const { rest } = await NodeProcess.start(options);
-    expect(await readEveryRecord(rest, lease)).toMatchObject(answers);
-    expect(await (await call(rest, 'keys/new')).text()).toBe('new');
-  },
-);
-
 test('the newest release opens its data after an upgrade, unless the feature level has risen', async () => {
   const store = { release: NEWEST_RELEASE, kind: 'plain' } as const;
   const { timeMs, lease, answers } = recording(store);
@@ -133,9 +61,8 @@ test('the newest release opens its data after an upgrade, unless the feature lev
   await senderTo(upgraded.rest)('PUT', 'keys/new', { body: 'new' });
   await upgraded.stop();
 
-  const startRelease = () =>
-    NodeProcess.start({ ...options, program: releasedNode(store.release) });
-  const hasRisen = FEATURE_LEVEL > RELEASED_LEVELS[store.release];
+  const startRelease = () => NodeProcess.start({ ...options, program: releasedNode() });
+  const hasRisen = FEATURE_LEVEL > NEWEST_LEVEL;
   if (hasRisen) await expect(startRelease()).rejects.toThrow('DATA_DIR_OF_NEWER_VERSION');
   const { rest } = await (hasRisen ? NodeProcess.start(options) : startRelease());
   expect(await readEveryRecord(rest, lease)).toMatchObject(answers);

@@ -1,14 +1,11 @@
-/** `npm run cluster -- upgrade` while clients write: of a cluster that 66b2b92 has started, and of one of this version. */
+/** `npm run cluster -- upgrade` while clients write, from another build of this version. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { FEATURE_LEVEL } from '@kvstore/state-machine';
-import { eventually } from '@kvstore/testing';
 import { ClusterProcess, killLeftoverClusters } from '../../support/cluster-process.ts';
 import { root } from '../../support/node-process.ts';
 import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
-import { fixturePath, releasedPackage, unpack } from '../fixtures.ts';
 
 const directory = temporaryDirectory();
 /** A checkout below `dist`, so that it can resolve the project's packages. */
@@ -45,24 +42,6 @@ async function upgradeUnderLoad(cluster: ClusterProcess): Promise<readonly strin
   cluster.expectAllRun();
   return [...pidsOf(cluster)].flatMap(([name, pid]) => (before.get(name) === pid ? name : []));
 }
-
-test('from 66b2b92, under its own supervisor: nothing is lost or applied twice', async () => {
-  unpack(fixturePath('66b2b92', 'supervisor.tar.gz'), checkout);
-  const dist = join(checkout, 'dist');
-  symlinkSync(join(releasedPackage('66b2b92'), 'dist'), dist);
-  const main = join(checkout, 'scripts/cluster/main.js');
-  const cluster = await ClusterProcess.start({ dataDir: join(directory.path, 'released'), main });
-  expect(await cluster.status()).not.toHaveProperty('feature_level');
-  // Replace the build, as `git pull` and a rebuild would.
-  rmSync(dist);
-  symlinkSync(join(root, 'dist'), dist);
-
-  expect(await upgradeUnderLoad(cluster)).toEqual(['nats-1']);
-  const isRaised = async (): Promise<boolean> =>
-    (await cluster.status()).feature_level === FEATURE_LEVEL;
-  await eventually('the level rises', isRaised, 120_000);
-  expect((await fetch(`${cluster.http[0]}/api/v1/keys`)).status).toBe(200);
-});
 
 test('from another build of nodes: the upgrade waits for a healthy cluster, and a second run does nothing', async () => {
   const cluster = await ClusterProcess.start({

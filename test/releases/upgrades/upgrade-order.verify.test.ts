@@ -1,5 +1,5 @@
 /**
- * 66b2b92 is upgraded to this build, one process at a time, in either order and with kills, while clients write. An old
+ * The newest release is upgraded to this build, one process at a time, in either order and with kills, while clients write. An old
  * gateway's session outlives it, and the feature level waits until that session expires.
  */
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
@@ -7,6 +7,7 @@ import { eventually } from '@kvstore/testing';
 import type { ClusterProcess } from '../../support/cluster-process.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
+import { NEWEST_LEVEL } from '../fixtures.ts';
 import { MixedCluster } from './mixed-cluster.ts';
 
 const SESSION_MS = 60_000;
@@ -44,7 +45,10 @@ test.each([
     await cluster.untilReady();
     if (place === order.length - 1 || !order.slice(0, place + 1).includes('gateway-1')) continue;
     const { feature_level: level, upgrade_pending: pending } = await mixed.upgrade();
-    expect({ level, isComplete: pending.length === 0 }).toEqual({ level: 1, isComplete: false });
+    expect({ level, isComplete: pending.length === 0 }).toEqual({
+      level: NEWEST_LEVEL,
+      isComplete: false,
+    });
   }
   await untilRaised();
   await writers.stop();
@@ -74,7 +78,7 @@ test('half of the cluster is upgraded, rolled back and upgraded again, with kill
 
   await mixed.replace('released', 'storage-3');
   await eventually('it refuses to start', () => cluster.member('storage-3').state === 'exited');
-  expect(cluster.log('storage-3')).toContain('has format 2, this version reads 1');
+  expect(cluster.log('storage-3')).toContain(`needs feature level ${FEATURE_LEVEL}`);
   await mixed.replace('current', 'storage-3');
   await writers.stop();
   expect(await mixed.expectEqualStates()).toMatchObject({
