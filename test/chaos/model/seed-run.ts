@@ -8,6 +8,7 @@ import { Dice } from '@kvstore/testing';
 import { satisfies } from 'semver';
 import { releasedPackage } from '../../releases/fixtures.ts';
 import { bulkAction } from './actions/catalogue.ts';
+import { bounded } from './bounded.ts';
 import { Caller } from './callers/caller.ts';
 import { CallerFaults } from './callers/caller-faults.ts';
 import { castOf } from './callers/cast.ts';
@@ -92,7 +93,8 @@ class SeedRun {
     if (initial === undefined) return { history, log: undefined };
     await this.#work(initial.revision).catch(this.#stuck);
     const log = await this.#readLog(initial).catch(this.#stuck);
-    if (log !== undefined && this.#limitsHistory) await this.#workAsGuests().catch(this.#stuck);
+    if (log !== undefined && this.#limitsHistory)
+      await bounded('the phase of the guests', this.#workAsGuests()).catch(this.#stuck);
     return { history, log };
   }
 
@@ -118,10 +120,10 @@ class SeedRun {
     const callers = this.#cast(base, proxies);
     const workload = new Workload(callers, this.#ownDice());
     try {
-      await workDensely(callers, this.#admin, this.#ownDice());
+      await bounded('the dense phase', workDensely(callers, this.#admin, this.#ownDice()));
       await this.#readUsages();
       await this.#admin.setLimits(this.#circumstances);
-      await workload.jobWorkers.start();
+      await bounded('the start of the workers', workload.jobWorkers.start());
       await workload.workFirstHalf();
       await this.#workUnderFaults(workload);
       this.#history.aloneFrom = performance.now();
@@ -129,13 +131,17 @@ class SeedRun {
       if (this.#circumstances.limits === 'quota') await this.#readUsages();
       await this.#admin.removeLimits(this.#circumstances);
       await workload.untilWatchesAreCurrent();
-      await workload.jobWorkers.checkEffects();
+      await bounded('the count of effects', workload.jobWorkers.checkEffects());
       if (this.#circumstances.age === 'restored') {
-        await restoreRunningJobs(workload.jobWorkers.callers, this.#admin);
-        await restoreBesideCallers(workload.jobWorkers.callers, this.#admin, this.#ownDice());
+        const [workers, admin] = [workload.jobWorkers.callers, this.#admin];
+        await bounded('the restore of jobs', restoreRunningJobs(workers, admin));
+        await bounded(
+          'the restore of a range',
+          restoreBesideCallers(workers, admin, this.#ownDice()),
+        );
       }
     } finally {
-      await workload.stop();
+      await bounded('the close of the clients', workload.stop()).catch(this.#stuck);
       for (const proxy of proxies) proxy.stop();
     }
   }
@@ -154,8 +160,8 @@ class SeedRun {
       .finally(() => (isRepaired = true));
     const bulk = bulkAction(this.#circumstances.bulk);
     await workload.workSecondHalf(bulk, () => !isRepaired).finally(() => faults.end());
-    await Promise.all([disturbance, roles]);
-    await this.#deployment.untilWhole();
+    await bounded('the fault', Promise.all([disturbance, roles]));
+    await bounded('the wait for the whole store', this.#deployment.untilWhole());
     await faults.restoreRoles(this.#admin, history);
     await workload.untilServed();
     history.faults.to = performance.now();

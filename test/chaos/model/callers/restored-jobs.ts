@@ -43,14 +43,23 @@ export async function restoreRunningJobs(
     await pointTaken.promise;
     await complete((tx) => addTo(tx, EFFECTS + data));
   };
-  for (const each of callers)
-    await withClient(each, (kv) =>
-      queueOf(kv).work(handle, { ...OPTIONS, onError: () => undefined }),
+  let revision: number;
+  try {
+    for (const each of callers)
+      await withClient(each, (kv) =>
+        queueOf(kv).work(handle, { ...OPTIONS, onError: () => undefined }),
+      );
+    for (let job = 0; job < JOBS; job++) await withClient(caller, (kv) => queueOf(kv).add(job));
+    let seen = await counts();
+    await eventually(
+      () => `all jobs run: ${JSON.stringify(seen)}`,
+      async () => (seen = await counts()).running === JOBS,
     );
-  for (let job = 0; job < JOBS; job++) await withClient(caller, (kv) => queueOf(kv).add(job));
-  await eventually('all jobs run', async () => (await counts()).running === JOBS);
-  const revision = await admin.revision();
-  pointTaken.resolve();
+    revision = await admin.revision();
+  } finally {
+    // A client waits for its handlers when it closes.
+    pointTaken.resolve();
+  }
   await untilDoneOnce('before');
   await restoreInPlace(admin, { revision, only_namespace: NAMESPACE, prefix: PREFIX });
   await untilDoneOnce('after');

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Dice, eventually } from '@kvstore/testing';
 import { type Action, actionsOf } from '../actions/catalogue.ts';
 import { getKey, putKey } from '../actions/single-keys.ts';
+import { bounded } from '../bounded.ts';
 import type { WatchQuery } from '../history.ts';
 import { SHARED_FOLDER, writes } from '../people.ts';
 import { hasFailed } from '../rules/progress.ts';
@@ -145,7 +146,7 @@ export class Workload {
 /** Returns the number of calls that have failed for another reason than a quota, which no repair would remove. */
 async function perform({ caller, action, seed }: Turn): Promise<number> {
   caller.beginAction(seed);
-  await action(caller);
+  await bounded(`${action.name} of ${caller.name}`, action(caller));
   return caller.calls.filter((call) => hasFailed(call) && call.code !== 'QUOTA_EXCEEDED').length;
 }
 
