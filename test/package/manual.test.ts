@@ -22,9 +22,7 @@ test('every relative link of a packed page leads to one of the "files" of packag
 
 test('the index links to every page', () => {
   const linked = linksOf(root, 'docs/index.md').map(({ path }) => path);
-  const pages = files.filter((file) =>
-    /^docs\/(?!decisions\/|index\.md|operate\/runbook).*\.md$/.test(file),
-  );
+  const pages = files.filter((file) => /^docs\/(?!decisions\/|index\.md).*\.md$/.test(file));
   expect(pages.filter((page) => !linked.includes(page))).toEqual([]);
 });
 

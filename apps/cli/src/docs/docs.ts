@@ -16,8 +16,6 @@ const OUTER_PAGES = new Map([
   ['readme', '../README'],
   ['changelog', '../CHANGELOG'],
 ]);
-/** Only points to the page of the same name, for those who follow the path in a released alert. */
-const FORWARDING_PAGE = 'operate/runbook';
 const USERS_PAGE = /^(start|build|operate|reference)\//;
 const HINTED_PAGES_MAX = 5;
 const OPTIONS = { help: { short: 'h' } };
@@ -90,7 +88,6 @@ function pageNames(folder: string): readonly string[] {
   return readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.md'))
     .map((path) => path.slice(0, -'.md'.length))
-    .filter((name) => name !== FORWARDING_PAGE)
     .concat(outer)
     .sort();
 }
