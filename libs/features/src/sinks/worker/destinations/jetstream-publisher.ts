@@ -89,6 +89,8 @@ const DIGEST_LENGTH = 32;
 const READS_AT_ONCE = 32;
 /** The stream is checked for a loss before a batch, but at most this often. */
 const CHECK_MS = 250;
+const FIRST_ACK_MS = 5_000;
+const NO_RESPONDERS = 503;
 const MESSAGE_TOO_LARGE = 10_054;
 /** Stands for all namespaces in a subject. This is an escaped `*`, which no namespace name contains. */
 const ALL_NAMESPACES = '%2A';
@@ -112,6 +114,8 @@ export class StreamPublisher implements Connection {
   /** The message of the current batch that is last in the stream, which may have had it before. */
   #newestMessage: Message | undefined;
   #newestSequence = 0;
+  #hasStreamAnswered = false;
+  #firstAckTimer: NodeJS.Timeout | undefined;
   #unacknowledgedCount = 0;
   #allAcknowledged: PromiseWithResolvers<void> | undefined;
   /** A failure is permanent, because late acknowledgements could be mistaken for those of other messages. */
@@ -158,6 +162,7 @@ export class StreamPublisher implements Connection {
   }
 
   close(): Promise<void> {
+    clearTimeout(this.#firstAckTimer);
     return this.#parts.nats.close();
   }
 
@@ -319,18 +324,31 @@ export class StreamPublisher implements Connection {
 
   #onReply(error: Error | null, reply: Msg): void {
     if (error !== null) return this.#fail(error);
+    if (reply.headers?.code === NO_RESPONDERS) return this.#fail(noStreamError(this.#parts.stream));
     const ack = parseAck(reply);
+    if (ack === undefined) return this.#onOtherReply();
+    this.#hasStreamAnswered = true;
     const failure = failureOf(ack, this.#parts.stream);
     if (failure !== undefined) return this.#fail(failure);
     const position = Number(reply.subject.slice(this.#inbox.length + 1));
-    if (ack?.duplicate) {
+    if (ack.duplicate) {
       this.#duplicateSeqByPosition.set(position, ack.seq);
     } else {
       this.#hasStored = true;
-      this.#noteStored(this.#inFlight[position] as Message, ack?.seq ?? 0);
+      this.#noteStored(this.#inFlight[position] as Message, ack.seq);
     }
     this.#unacknowledgedCount -= 1;
     if (this.#unacknowledgedCount === 0) this.#allAcknowledged?.resolve();
+  }
+
+  /**
+   * Any subscriber of the subject may reply too. Because of it, the server does not report a subject
+   * without a stream, so that shows only in a missing acknowledgement.
+   */
+  #onOtherReply(): void {
+    this.#firstAckTimer ??= setTimeout(() => {
+      if (!this.#hasStreamAnswered) this.#fail(noStreamError(this.#parts.stream));
+    }, FIRST_ACK_MS).unref();
   }
 
   /**
@@ -356,21 +374,26 @@ function withDigest({ subject, id, json }: Message): Message {
   return { subject, id: `${id}@${digest}`, json };
 }
 
+/** Returns undefined for a reply that is not of JetStream. */
 function parseAck(reply: Msg): Ack | undefined {
   try {
-    return reply.json<Ack | undefined>();
+    const ack = reply.json<Ack>();
+    const isOfStream = typeof ack.stream === 'string' && typeof ack.seq === 'number';
+    return isOfStream || typeof ack.error?.err_code === 'number' ? ack : undefined;
   } catch {
-    // The subject has no listener, or the listener is not a stream.
     return undefined;
   }
 }
 
-function failureOf(ack: Ack | undefined, { name, subject }: Stream): Error | undefined {
-  if (ack?.error !== undefined) {
+function failureOf(ack: Ack, stream: Stream): Error | undefined {
+  if (ack.error !== undefined) {
     const { err_code: code, description } = ack.error;
-    const message = `the stream ${name} refuses an event: ${description}`;
+    const message = `the stream ${stream.name} refuses an event: ${description}`;
     return code === MESSAGE_TOO_LARGE ? new RefusedError('too-large', message) : new Error(message);
   }
-  if (ack?.stream === name) return undefined;
+  return ack.stream === stream.name ? undefined : noStreamError(stream);
+}
+
+function noStreamError({ name, subject }: Stream): Error {
   return new Error(`the stream ${name} is unavailable, or does not have the subjects ${subject}.>`);
 }

@@ -428,6 +428,18 @@ test('only the stream acknowledges an event', async () => {
   other.unsubscribe();
 });
 
+test('the replies of other subscribers neither fail nor acknowledge an event', async () => {
+  const replies = ['{"err":"no handler","isDisposed":true}', '{"error":"no"}', 'null', 'ok', ''];
+  const other = nats.subscribe('kvstore.>', {
+    callback: (_, message) => replies.forEach((reply) => message.respond(reply)),
+  });
+  await nats.flush();
+  const connection = await open({ url: server.url });
+  const events = Array.from({ length: 20 }, (_, n) => eventOf('a', { value: `${n}` }));
+  expect(await connection.deliver(events, NEVER)).toMatchObject({ lastSequence: 20 });
+  other.unsubscribe();
+});
+
 test('a call can be aborted while the server hangs, and fails when the server dies', async () => {
   const own = await NatsServer.start({ jetstream: true });
   const [first, second] = [await open({ url: own.url }), await open({ url: own.url })];
