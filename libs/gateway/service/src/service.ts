@@ -21,6 +21,7 @@ import type { GatewayIdentity } from './status/cluster-status.ts';
 import { StoreIdentity } from './status/store-identity.ts';
 import type { SharedState } from './threads/shared-state.ts';
 import { Values } from './values/values.ts';
+import { LockLines } from './kv/lock-lines.ts';
 import { Waits } from './waits.ts';
 import { Watches } from './watch/watches.ts';
 
@@ -65,6 +66,7 @@ export class Service {
   readonly protection: ProtectionMonitor | undefined;
   readonly #hooks: readonly ApiHooks[];
   readonly #waits = new Waits();
+  readonly #lockLines = new LockLines();
   readonly #stop = new AbortController();
 
   constructor(parts: ServiceParts) {
@@ -127,7 +129,14 @@ export class Service {
       restoreAccess,
       hooks,
       featureState,
-      gateway: { answers, client, stores, stopping: this.#stop.signal, waits: this.#waits },
+      gateway: {
+        answers,
+        client,
+        stores,
+        stopping: this.#stop.signal,
+        waits: this.#waits,
+        lockLines: this.#lockLines,
+      },
     });
     observeAnswers(metrics, answers, identity.gateway);
     observeValues(metrics, this.kv.values, identity.gateway);

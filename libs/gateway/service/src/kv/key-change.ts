@@ -2,7 +2,7 @@
 import type { Consistency, KvCluster, Watch } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import type { Change } from '@kvstore/state-machine';
-import type { Revision } from '@kvstore/std';
+import { crash, type Revision } from '@kvstore/std';
 import type { Waits } from '../waits.ts';
 
 interface WatchedKey {
@@ -17,7 +17,8 @@ export const isRemoval = ({ record }: Change): boolean => record.kind === 'tombs
 
 /**
  * Waits for a change after revision `after` for which `matches` is true. Returns 'late' if there is
- * none within `timeoutMs`, and 'stopping' if the gateway stops first.
+ * none within `timeoutMs`, and 'stopping' if the gateway stops first. If `otherCause` resolves, that
+ * counts as a change.
  */
 export function keyChange(
   client: KvCluster,
@@ -26,6 +27,7 @@ export function keyChange(
   after: Revision,
   timeoutMs: number,
   matches: (change: Change) => boolean = () => true,
+  otherCause?: Promise<void>,
 ): Promise<WaitResult> {
   return new Promise((resolve) => {
     const settle = (result: WaitResult): void => {
@@ -36,6 +38,7 @@ export function keyChange(
     };
     const timer = setTimeout(() => settle('late'), timeoutMs);
     const cancelOnStop = waits.onStop(() => settle('stopping'));
+    otherCause?.then(() => settle('changed')).catch(crash);
     const range = { kind: 'key' as const, namespace, key };
     const watch: Watch = client.watch(
       { range, after, timeoutMs, consistency },

@@ -28,6 +28,7 @@ import type { RequestMonitor } from '../monitoring/request-monitor.ts';
 import type { GatewayIdentity } from '../status/cluster-status.ts';
 import type { PutAttributes } from '../values/upload.ts';
 import type { IncomingValue } from '../values/value-parts.ts';
+import type { LockLines } from '../kv/lock-lines.ts';
 import type { Waits } from '../waits.ts';
 import type { ListPage } from './listings/list-page.ts';
 import type { TransactionAnswer } from './transactions/transaction-answer.ts';
@@ -95,6 +96,7 @@ export interface GatewayContext {
   /** Aborts when the gateway stops. */
   readonly stopping: AbortSignal;
   readonly waits: Waits;
+  readonly lockLines: LockLines;
 }
 
 /**

@@ -6,9 +6,11 @@
  * lock as free.
  */
 import { conditionFailed, failure, type Failure, isFailure } from '@kvstore/contract';
+import type { Change } from '@kvstore/state-machine';
 import { assert } from '@kvstore/std';
 import { isRemoval, keyChange } from '../../kv/key-change.ts';
 import { checkKey, checkValue } from '../../kv/kv-input.ts';
+import type { PlaceInLine } from '../../kv/lock-lines.ts';
 import { type Lock, type LockHolder, releaseLock, takeLock } from '../../kv/lock-steps.ts';
 import { bytesOf, validatedNamespace } from '../fields.ts';
 import { checkLeaseExists, leaseIdOf } from './leases.ts';
@@ -35,46 +37,53 @@ export const lockHandlers = {
     if (refusal !== undefined) return refusal;
     const time = new TimeLeft(context.timeoutMs);
     const reservedForTakingMs = Math.ceil(context.timeoutMs * (1 - WAITING_SHARE));
-    for (;;) {
-      // A client that has disconnected must not get the lock: it would hold it without knowing, for
-      // as long as it keeps its lease alive.
-      if (context.call.hasDisconnected())
-        return failure('DEADLINE_EXCEEDED', 'The client has disconnected.');
-      const found = await takeLock({ ...context, time }, lock, { lease, value });
-      if (isFailure(found)) return found;
-      if (found.hasChangedLock) return { name, revision: found.revision };
-      const { holder, revision } = found;
-      assert(holder !== undefined, 'a lock that could not be taken must have a holder');
-      // The caller already holds the lock, for example because this request is a retry.
-      if (holder.lease === lease) return { name, revision: holder.createRevision };
-      // Check the lease before waiting. Otherwise the client would learn that its lease has expired
-      // only when the lock becomes free.
-      const leaseFailure = await checkLeaseExists(
-        lock.namespace,
-        lease,
-        context.client,
-        revision,
-        time.ms,
-      );
-      if (leaseFailure !== undefined) return leaseFailure;
-      const mayWait = request.wait && time.ms > reservedForTakingMs;
-      // 'changed' means that the lock was released, and 'late' that the wait timed out. A request
-      // that may not wait is treated as timed out.
-      const waitResult = mayWait
-        ? await keyChange(
-            context.client,
-            context.gateway.waits,
-            lock,
-            revision,
-            time.ms - reservedForTakingMs,
-            isRemoval,
-          )
-        : 'late';
-      if (waitResult === 'late') {
-        return { ...lockHeld('Nothing was changed', holder), http: CONFLICT };
+    let place: PlaceInLine | undefined;
+    try {
+      for (;;) {
+        // A client that has disconnected must not get the lock: it would hold it without knowing, for
+        // as long as it keeps its lease alive.
+        if (context.call.hasDisconnected())
+          return failure('DEADLINE_EXCEEDED', 'The client has disconnected.');
+        const found = await takeLock({ ...context, time }, lock, { lease, value });
+        if (isFailure(found)) return found;
+        if (found.hasChangedLock) return { name, revision: found.revision };
+        const { holder, revision } = found;
+        assert(holder !== undefined, 'a lock that could not be taken must have a holder');
+        // The caller already holds the lock, for example because this request is a retry.
+        if (holder.lease === lease) return { name, revision: holder.createRevision };
+        // Check the lease before waiting. Otherwise the client would learn that its lease has expired
+        // only when the lock becomes free.
+        const leaseFailure = await checkLeaseExists(
+          lock.namespace,
+          lease,
+          context.client,
+          revision,
+          time.ms,
+        );
+        if (leaseFailure !== undefined) return leaseFailure;
+        const stillHeld = { ...lockHeld('Nothing was changed', holder), http: CONFLICT };
+        const waitMs = time.ms - reservedForTakingMs;
+        if (!request.wait || waitMs <= 0) return stillHeld;
+        const { waits, lockLines } = context.gateway;
+        place ??= lockLines.join(lock);
+        const turn = place.turn();
+        // Each request in line has a watch, so that the limits of watches bound the line.
+        const matches = turn === undefined ? isRemoval : isTakenBy(lease);
+        const waitResult = await keyChange(
+          context.client,
+          waits,
+          lock,
+          revision,
+          waitMs,
+          matches,
+          turn,
+        );
+        if (waitResult === 'late') return stillHeld;
+        if (waitResult === 'stopping') return STOPPING;
+        if (waitResult !== 'changed') return waitResult;
       }
-      if (waitResult === 'stopping') return STOPPING;
-      if (waitResult !== 'changed') return waitResult;
+    } finally {
+      place?.leave();
     }
   },
   LockGet: async (request, { kv, timeoutMs }) => {
@@ -105,6 +114,11 @@ export const lockHandlers = {
     return { revision: found.revision, existed: found.hasChangedLock };
   },
 } satisfies Partial<Handlers>;
+
+/** A retry of a request may have taken the lock for the same lease. */
+function isTakenBy(lease: number): (change: Change) => boolean {
+  return ({ record }) => record.kind === 'value' && record.lease === lease;
+}
 
 function lockOf(request: { readonly namespace: string; readonly name: string }): Lock {
   return { namespace: validatedNamespace(request), key: bytesOf(request.name) };
