@@ -95,6 +95,32 @@ test('equal watches share their window and its refill', async () => {
   expect(windowBytes()).toBe(bytesOfOne);
 });
 
+test('equal watches that open at once share one load', async () => {
+  await Promise.all(Array.from({ length: 600 }, (_, n) => kv.put(`n/${n}`, 'text')));
+  const turns = jest.spyOn(gateway.gateway.service.watches.memory.windowLoads, 'turn');
+  const read = gateway.client.query.bind(gateway.client);
+  const query = jest.spyOn(gateway.client, 'query').mockImplementation(async (...request) => {
+    if (request[0].kind === 'range')
+      await eventually('all have asked', () => turns.mock.calls.length === 20);
+    return read(...request);
+  });
+  const watches = Array.from({ length: 20 }, () => kv.watch('n/', { limit: 600 }));
+  await Promise.all(watches.map(({ ready }) => ready));
+  expect(query.mock.calls.filter(([{ kind }]) => kind === 'range')).toHaveLength(3);
+  await kv.delete('n/0');
+  for (const each of watches) expect((await each.next()).value).toMatchObject({ key: 'n/0' });
+});
+
+test('a view whose window finds no memory within the timeout fails', async () => {
+  const { windows } = gateway.gateway.service.watches.memory;
+  jest.spyOn(windows, 'hold').mockReturnValue(failure('OVERLOADED', 'The memory is used up.'));
+  await using hurried = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { timeout: '1ms' });
+  const view = hurried.view('m/', { limit: 2 }).paged();
+  disconnects.push(view.subscribe(() => undefined));
+  await eventually('the view fails', () => view.getSnapshot().status === 'failed');
+  expect(view.getSnapshot().error).toMatchObject({ code: 'OVERLOADED', retryable: true });
+});
+
 describe('a burst of removals', () => {
   const keysOf = (prefix: string) => Array.from({ length: 14 }, (_, n) => `${prefix}${10 + n}`);
 

@@ -1,6 +1,9 @@
 /** What a watch asks of the store, and the callbacks that receive the answers. */
 import type { JsonEvent } from './events.ts';
 
+/** The interval at which the gateway sends progress messages, unless a request asks for a shorter one. */
+export const PROGRESS_MS = 5_000;
+
 /** The position of a page within a snapshot, which delivers the current keys as PUT events. */
 export interface SnapshotPageFlags {
   readonly first?: boolean;

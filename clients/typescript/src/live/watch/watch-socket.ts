@@ -12,7 +12,7 @@ import { clearTimeout, nowMs, setTimeout } from '../../runtime/clock.ts';
 import { unref } from '../../runtime/timer.ts';
 import type { JsonEvent } from './events.ts';
 import { socketRefusal } from './socket-refusal.ts';
-import type { SnapshotPageFlags, Subscription } from './subscription.ts';
+import { PROGRESS_MS, type SnapshotPageFlags, type Subscription } from './subscription.ts';
 import type { ClientSocket, WebSocketClass } from './web-socket.ts';
 
 export interface SocketUser {
@@ -43,6 +43,8 @@ interface SocketOptions {
 interface ActiveSubscription {
   readonly subscription: Subscription;
   readonly fail: (error: KvError) => void;
+  /** The time of the first refusal as `OVERLOADED`. */
+  overloadedAtMs?: number;
 }
 
 interface Message {
@@ -63,13 +65,11 @@ interface Message {
   readonly store_ids?: string;
 }
 
-/** The interval at which the gateway is asked to send progress messages for a quiet watch. */
-const PROGRESS_MS = 5_000;
 /** After this much silence, the connection counts as dead, even if nothing has closed it. */
 const IDLE_TIMEOUT_MS = 4 * PROGRESS_MS;
 const TRANSIENT_PAUSE_MS = 50;
 const LONG_PAUSE_MS_MIN = 1_000;
-const RATE_LIMITED_PAUSE_MS = 500;
+const NO_ROOM_PAUSE_MS = 500;
 /**
  * The close code with which the store rejects a socket by policy, for example if it comes from a
  * web page of another origin. A quick retry would be rejected too.
@@ -189,8 +189,8 @@ export class WatchSocket {
     this.#send({
       op: 'subscribe',
       id,
-      ...subscription.request(),
       progress_ms: PROGRESS_MS,
+      ...subscription.request(),
       consistency: this.#options.transport.settings.consistency,
     });
   }
@@ -258,15 +258,32 @@ export class WatchSocket {
       const cause = limit === undefined ? `history begins at revision ${oldest}` : detail;
       const message = `changes are missing: ${cause}`;
       fail(new KvError('REVISION_COMPACTED', message, { problem: { oldest } }));
+    } else if (code === 'OVERLOADED' && this.#mayWaitForRoom(active)) {
+      this.#subscribeLater(id, subscription, withJitter(NO_ROOM_PAUSE_MS));
     } else if (op === 'error' && isTransient(code)) {
       this.#subscribeLater(id, subscription, TRANSIENT_PAUSE_MS);
     } else if (code === 'RATE_LIMITED' && subscription.hasBegun) {
       // A resumed watch may be counted twice toward the user's limit, until the gateway notices
       // that the old connection is lost. So retry instead of failing.
-      this.#subscribeLater(id, subscription, withJitter(RATE_LIMITED_PAUSE_MS));
+      this.#subscribeLater(id, subscription, withJitter(NO_ROOM_PAUSE_MS));
     } else if (op === 'error') {
-      fail(errorFromProblem({ code, detail, reason, state }));
+      fail(
+        errorFromProblem({
+          code,
+          detail,
+          reason,
+          state,
+          ...(code === 'OVERLOADED' && { retryable: true }),
+        }),
+      );
     }
+  }
+
+  /** A new watch waits as long as a call does. One that has begun waits without a limit. */
+  #mayWaitForRoom(active: ActiveSubscription): boolean {
+    active.overloadedAtMs ??= nowMs();
+    const waitedMs = nowMs() - active.overloadedAtMs;
+    return active.subscription.hasBegun || waitedMs < this.#options.transport.timeoutMs;
   }
 
   #subscribeLater(id: number, subscription: Subscription, pauseMs: number): void {
@@ -287,5 +304,5 @@ function otherStoreError(expected: string, found: string): KvError {
 }
 
 function isTransient(code: string | undefined): boolean {
-  return ['NO_LEADER', 'UNAVAILABLE', 'OVERLOADED', 'DEADLINE_EXCEEDED'].includes(code ?? '');
+  return ['NO_LEADER', 'UNAVAILABLE', 'DEADLINE_EXCEEDED'].includes(code ?? '');
 }

@@ -14,6 +14,7 @@ import type { AnswerBudget } from '../../answers/answer-budget.ts';
 import type { SharedMessage } from '../shared-message.ts';
 import type { WatchConnection } from '../watch-output.ts';
 import { WaitingMemory } from '../window/waiting-revisions.ts';
+import { WindowLoads } from '../window/window-loads.ts';
 import { WindowMemory } from '../window/window-memory.ts';
 import { Backlogs } from './backlogs.ts';
 import { type Hold, MemoryPool } from './memory-pool.ts';
@@ -59,6 +60,7 @@ export class WatchMemory {
   readonly behindRefills: WaitingMemory;
   /** Windows last as long as their watches, so they do not count against the `AnswerBudget`. */
   readonly windows: WindowMemory;
+  readonly windowLoads = new WindowLoads();
 
   constructor(budget: AnswerBudget) {
     // The four pools divide the budget in the ratio 1 : 1 : 4 : 2. `messages` has extra room for

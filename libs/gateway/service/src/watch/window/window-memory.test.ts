@@ -41,3 +41,8 @@ test('guests keep to their share, and new watches leave room for open ones', () 
   expect(memory.bytes).toBe(0);
   expect(fill(memory, guests, true).holds).toHaveLength(6);
 });
+
+test('a window that can never fit is refused for good', () => {
+  const memory = new WindowMemory(WINDOW_BYTES);
+  expect(fill(memory, undefined, true).refusal).toEqual([0, 'VALUE_TOO_LARGE']);
+});

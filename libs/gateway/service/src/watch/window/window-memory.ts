@@ -50,6 +50,11 @@ export class WindowMemory {
       const detail = `${share.owner} may have at most ${kibibytes} KiB of keys in watches with a limit at this gateway. ${REMEDY}`;
       return failure('RATE_LIMITED', detail, { retryAfterMs: RETRY_AFTER_MS });
     }
+    if (window.bytes > bytesMax && this.#all.find(window) === undefined) {
+      const limit = Math.floor(bytesMax);
+      const detail = `The keys within the limit of this watch need more than ${limit} bytes, which is all that this gateway has for them. Lower the limit, or give the gateway more memory.`;
+      return failure('VALUE_TOO_LARGE', detail, { extra: { limit } });
+    }
     if (!this.#all.fits(window, bytesMax)) {
       const detail = `The keys of watches with a limit use all the memory that this gateway has for them. ${REMEDY}`;
       return failure('OVERLOADED', detail, { retryAfterMs: RETRY_AFTER_MS });

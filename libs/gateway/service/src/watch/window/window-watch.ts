@@ -16,6 +16,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type Delivered,
   type KvCluster,
+  rangeName,
   type Watch,
   type WatchedRevision,
   type WatchRequest,
@@ -27,6 +28,7 @@ import { LARGEST_ENTRY, sizesOf } from '../memory/event-sizes.ts';
 import type { Hold } from '../memory/memory-pool.ts';
 import type { WatchMemory } from '../memory/watch-memory.ts';
 import { WaitingRevisions } from './waiting-revisions.ts';
+import type { LoadTurn } from './window-loads.ts';
 import type { WindowHold } from './window-memory.ts';
 import { readMembers, refill, type Step, type WindowSource } from './window-reads.ts';
 import { Window, type WindowShape } from './window.ts';
@@ -118,27 +120,49 @@ export class WindowWatch implements Watch {
     if (this.#takesRevisions && this.#waitsAt === undefined) this.#underlying.resume();
   }
 
-  /** Reads the window of the revision at which the underlying watch has opened. */
+  /** Gets the window of the revision at which the underlying watch has opened. */
   async #load(revision: Revision): Promise<void> {
-    let window = new Window(this.#shape);
-    let resumeAt: Uint8Array | undefined;
-    do {
-      const page = await this.#readPage(revision, window, resumeAt);
-      if (page === undefined || this.#isClosed) return;
-      if (isFailure(page)) return this.#end(page);
-      window = window.followedBy(page.members);
-      resumeAt = window.freePlaces === 0 ? undefined : page.resumeAt;
-      if (!this.#hold(window)) return;
-      // Continue with the shared copy, so that this one can be freed.
-      ({ window } = this.#held as WindowHold);
-    } while (resumeAt !== undefined);
+    const query = `${this.#shapeName} ${rangeName(this.#request.range)}`;
+    const turn = await this.#parts.memory.windowLoads.turn(query, revision);
+    let window: Window | undefined;
+    try {
+      window = turn.loaded ?? (await this.#readWindow(revision, turn));
+    } finally {
+      turn.end(window);
+    }
+    if (window === undefined || this.#isClosed || !this.#hold(window)) return;
     this.#state = 'following';
     this.#sink.open(revision);
     this.#resumeUnderlying();
   }
 
+  /** Returns undefined if the watch has ended. */
+  async #readWindow(revision: Revision, turn: LoadTurn): Promise<Window | undefined> {
+    let window = new Window(this.#shape);
+    let resumeAt: Uint8Array | undefined;
+    do {
+      const page = await this.#readPage(revision, window, resumeAt, turn);
+      if (page === undefined || this.#isClosed) return undefined;
+      if (isFailure(page)) {
+        this.#end(page);
+        return undefined;
+      }
+      window = window.followedBy(page.members);
+      resumeAt = window.freePlaces === 0 ? undefined : page.resumeAt;
+      if (!this.#hold(window)) return undefined;
+      // Continue with the shared copy, so that this one can be freed.
+      ({ window } = this.#held as WindowHold);
+    } while (resumeAt !== undefined);
+    return window;
+  }
+
   /** Waits for rate limits, and with `waitsForStore` through an outage. Undefined once closed. */
-  async #readPage(revision: Revision, window: Window, resumeAt: Uint8Array | undefined) {
+  async #readPage(
+    revision: Revision,
+    window: Window,
+    resumeAt: Uint8Array | undefined,
+    turn: LoadTurn,
+  ) {
     const { memory, chargePage } = this.#parts;
     while (!this.#isClosed) {
       // The charge for the opening covers the first page.
@@ -150,6 +174,8 @@ export class WindowWatch implements Watch {
         const isOutage = page !== undefined && isFailure(page) && errorRow(page.code).retryable;
         if (!isOutage || this.#request.waitsForStore !== true) return page;
       }
+      // Other callers must not wait for this one's rate limit, or beyond their own timeout.
+      turn.end();
       await sleep(RETRY_MS, undefined, { ref: false });
     }
     return undefined;
