@@ -167,6 +167,23 @@ class WatchesAndLeases(BehindProxy):
             self.fail_and_hang()
             self.assert_resumes(watch)
 
+    def test_a_lease_that_expires_before_its_answer_is_granted_again(self):
+        late = []
+
+        def answer_after_expiry(exchange):
+            body = exchange.forward().read()
+            late.append(json.loads(body)['lease'])
+            direct = KvClient(ADDRESS, namespace=self.namespace, timeout=60)
+            direct._api.call('DELETE', f'/leases/{late[0]}')
+            clock.offset = 400
+            exchange.answer(200, {}, body)
+
+        clock = Mock(offset=0, monotonic=lambda: time.monotonic() + clock.offset)
+        self.proxy.faults = [answer_after_expiry]
+        with patch('kvstore._lease.time', clock), self.kv.lease(600) as lease:
+            self.assertNotIn(lease.id, late)
+            self.assert_renewed(lease)
+
     def test_a_lease_outlives_faults_of_the_token_function(self):
         with self.client(self.faulty_token).lease(600) as lease, self.assertLogs('kvstore'):
             self.fail_and_hang()

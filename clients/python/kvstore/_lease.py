@@ -21,6 +21,8 @@ from ._token import with_creators_context, with_creators_token
 
 # Within the time to live: two renewals may be lost.
 _RENEWALS = 3
+# The number of requests with which a grant tries to get a lease that has half of its time left.
+_GRANT_REQUESTS_MAX = 3
 # The holder of a lock reads its key at this interval.
 _MONITOR_INTERVAL = 0.5
 # The timeout of a request that waits for a lock. The store waits for three quarters of it.
@@ -42,8 +44,9 @@ class Lease:
             raise invalid(f'margin must be at most half of the time to live, {ttl}, not {margin}')
         self._api, self._ttl, self._margin = with_creators_context(api), seconds, margin
         self._background_api = with_creators_token(api, lambda: self.held)
-        self._ends_at = time.monotonic() + seconds - margin
-        self.id: int = api.post('/leases', {'ttl_seconds': seconds}, once=True)['lease']
+        self.id, started_at = _grant_alive(api, seconds, seconds - margin)
+        self._ends_at = started_at + seconds - margin
+        self._renews_at = started_at + seconds / _RENEWALS
         # Set when the lease may have expired, and when it is released.
         self.lost = threading.Event()
         threading.Thread(target=self._keep_alive, name=f'kvstore lease {self.id}', daemon=True).start()
@@ -80,8 +83,9 @@ class Lease:
 
     def _keep_alive(self) -> None:
         try:
-            while not self.lost.wait(min(self._ttl / _RENEWALS, self._ends_at - time.monotonic())) and self.held:
+            while not self.lost.wait(min(self._renews_at, self._ends_at) - time.monotonic()) and self.held:
                 started_at = time.monotonic()
+                self._renews_at = started_at + self._ttl / _RENEWALS
                 try:
                     api = replace(self._background_api, timeout=self._ends_at - started_at)
                     api.call('POST', f'/leases/{self.id}/keep-alive')
@@ -92,6 +96,29 @@ class Lease:
         finally:
             self.lost.set()
             self._api.gateways.disconnect()
+
+
+def _grant_alive(api: Api, ttl: int, life: float) -> tuple[int, float]:
+    """Returns a lease, and the time from which its `life` counts. After a late answer it is first renewed, or granted again."""
+    lease: Optional[int] = None
+    took = 0.0
+    for request in range(1, _GRANT_REQUESTS_MAX + 1):
+        started_at = time.monotonic()
+        try:
+            if lease is None:
+                lease = int(api.post('/leases', {'ttl_seconds': ttl}, once=True)['lease'])
+            else:
+                api.call('POST', f'/leases/{lease}/keep-alive')
+        except KvError as error:
+            if error.code != 'LEASE_NOT_FOUND':
+                raise
+            lease = None
+            continue
+        took = time.monotonic() - started_at
+        if took < (life / 2 if request < _GRANT_REQUESTS_MAX else life):
+            return lease, started_at
+    message = f'the store took {took:.1f} s to answer, too long to keep a lease of {ttl} s alive: try again, or use a longer ttl'
+    raise KvError('DEADLINE_EXCEEDED', message, True)
 
 
 class Lock:

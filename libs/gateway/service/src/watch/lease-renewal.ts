@@ -9,6 +9,8 @@ import type { Store } from '../access/stores.ts';
 
 /** The number of renewals per TTL, chosen so that two may fail. */
 const RENEWALS_PER_TTL = 3;
+/** A renewal is recent for this share of the TTL. Clients rely on the rest. */
+const RECENT_SHARE = 0.4;
 const PAUSE_MS_MAX = 3_600_000;
 const RETRY_MS = 250;
 const TIMEOUT_MS = 5_000;
@@ -19,6 +21,7 @@ export class LeaseRenewal {
   readonly #lease: number;
   #timer: NodeJS.Timeout | undefined;
   #isStopped = false;
+  #recentUntilMs = 0;
 
   constructor(store: Store, namespace: string, lease: number) {
     this.#store = store;
@@ -34,6 +37,11 @@ export class LeaseRenewal {
     const pauseMsOrFailure = await this.#renew(timeoutMs);
     if (typeof pauseMsOrFailure !== 'number') throw new FailureException(pauseMsOrFailure);
     this.#renewAfter(pauseMsOrFailure, onLost);
+  }
+
+  /** Whether the lease is known to have most of its time to live left. */
+  get isRecent(): boolean {
+    return performance.now() < this.#recentUntilMs;
   }
 
   stop(): void {
@@ -62,9 +70,14 @@ export class LeaseRenewal {
       idempotencyKey: undefined,
       lease: this.#lease,
     };
+    const startedAtMs = performance.now();
     // The renewal counts against the caller's rate limit.
     const outcome = client.chargeRequest() ?? (await kv.write(keepAlive, timeoutMs));
-    if (!isFailure(outcome)) return Math.min(outcome.ttlMs / RENEWALS_PER_TTL, PAUSE_MS_MAX);
+    if (!isFailure(outcome)) {
+      this.#recentUntilMs = startedAtMs + outcome.ttlMs * RECENT_SHARE;
+      const pauseMs = Math.min(outcome.ttlMs / RENEWALS_PER_TTL, PAUSE_MS_MAX);
+      return Math.max(startedAtMs + pauseMs - performance.now(), 0);
+    }
     // A renewal can be repeated, so an unknown outcome is an ordinary outage.
     return outcome.code === 'COMMIT_UNKNOWN'
       ? failure('UNAVAILABLE', 'The lease could not be renewed in time. Reopen the watch.')

@@ -16,7 +16,8 @@
  * over: its underlying watch is replaced while the client stays connected.
  *
  * Invariants
- *   1. A client that reads gets a message at most `progressMs` after the last one.
+ *   1. A client that reads gets a message at most `progressMs` after the last one. But with
+ *      `leaseOnly`, progress is sent only while the last renewal is recent.
  *   2. All revisions belong to the store whose id was passed to the output's `open`.
  *   3. An exception in the output ends only this watch. It does not reach the watch hub or other
  *      watches.
@@ -388,6 +389,7 @@ export class Watching implements WatchSink {
     if (this.#endIfStoreReplaced()) return;
     const { delivered } = this;
     if (delivered === undefined) return;
+    if (this.#target.leaseOnly === true && this.#dependencies.renewal?.isRecent !== true) return;
     this.#queue.lastSent = delivered;
     this.#output.progress(delivered);
   }
