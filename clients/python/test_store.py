@@ -40,6 +40,18 @@ class TwoStores(unittest.TestCase):
             with self.assertRaisesRegex(KvError, 'REVISION_COMPACTED: .* has reached the store'):
                 next(watch)
 
+    def test_a_watch_with_current_gets_the_differences_of_the_other_one(self):
+        prefix, kv, other = uuid.uuid4().hex, KvClient(ADDRESS), KvClient(UNRELATED)
+        kv.put_many({f'{prefix}/both': 1, f'{prefix}/gone': 1})
+        other.put(f'{prefix}/both', 2)
+        with kv.watch(prefix, current=True) as watch:
+            batches = watch.batches()
+            next(batches)
+            watch._api = other._api
+            watch._disconnect()
+            events = next(batches).events
+        self.assertEqual([(each.type, each.key[-4:]) for each in events], [('put', 'both'), ('delete', 'gone')])
+
 
 class Reports(unittest.TestCase):
     def surveyed(self, *reports):

@@ -52,7 +52,7 @@ withPython.each([
 });
 
 withPython('the tests of the module', async () => {
-  const words = ['-m', 'unittest', 'test_kvstore', 'test_store', 'test_faults'];
+  const words = ['-m', 'unittest', 'test_kvstore', 'test_store', 'test_faults', 'test_watch'];
   const { stderr } = await run(python, words, { env: environment() });
   expect(stderr).toMatch(/\nOK\s*$/);
 });

@@ -15,9 +15,10 @@ from ._client import KvClient
 from ._counter import Counter
 from ._entry import Entry
 from ._errors import KvError
+from ._events import Batch, Event
 from ._lease import Lease, Lock
 from ._listing import Listing
 from ._transaction import Transaction
-from ._watch import Event, Watch
+from ._watch import Watch
 
-__all__ = ['Counter', 'Entry', 'Event', 'KvClient', 'KvError', 'Lease', 'Listing', 'Lock', 'Transaction', 'Watch']
+__all__ = ['Batch', 'Counter', 'Entry', 'Event', 'KvClient', 'KvError', 'Lease', 'Listing', 'Lock', 'Transaction', 'Watch']

@@ -310,12 +310,14 @@ class KvClient:
         start: Optional[str] = None,
         end: Optional[str] = None,
         consistency: Optional[Consistency] = None,
+        current: bool = False,
     ) -> Watch:
         """Changes in order and once, also over interruptions. What is written after this call is delivered.
 
         It takes a prefix or bounds, not both. With `consistency='eventual'`, a standby serves it too.
+        With `current`, it begins with the existing keys, and outlasts a gap in history.
         """
-        return Watch(self, prefix, from_revision, start, end, consistency)
+        return Watch(self, prefix, from_revision, start, end, consistency, current)
 
     def lease(self, ttl: int, *, margin: float = 0) -> Lease:
         """A lease that a thread renews until it is released. It counts as lost `margin` seconds before it can expire."""

@@ -10,15 +10,17 @@ import socket
 import threading
 import time
 from collections import deque
+from collections.abc import Iterator
 from contextlib import suppress
-from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, NoReturn, Optional
 from urllib.parse import urlencode
 
 from ._api import escape
 from ._checks import check_range
 from ._entry import Entry, parse_entry
-from ._errors import KvError
+from ._errors import KvError, invalid
+from ._events import Batch, Event
+from ._snapshots import Snapshots
 from ._token import with_creators_token
 
 if TYPE_CHECKING:
@@ -28,16 +30,6 @@ _RECONNECT_PAUSE = 0.5
 _PROGRESS = 5
 # Without a word for so long, a watch is dead although nothing has closed it.
 _SILENCE = 4 * _PROGRESS
-
-
-@dataclass(frozen=True)
-class Event:
-    # 'put', 'delete' or 'expire'.
-    type: str
-    key: str
-    revision: int
-    # Of a put.
-    entry: Optional[Entry] = None
 
 
 class Watch:
@@ -51,15 +43,25 @@ class Watch:
         start: Optional[str] = None,
         end: Optional[str] = None,
         consistency: Optional[str] = None,
+        current: bool = False,
     ):
+        if not isinstance(current, bool):
+            raise invalid(f'current must be True or False, not {current!r}')
         self._api = client._api.for_read(consistency)
         self._consistency = consistency
         self._bounds = check_range(prefix, start, end)
         self._path = f"/watch/{escape(self._bounds.pop('prefix', ''))}"
-        # Everything up to it has been delivered.
+        # Everything up to it has been received.
         self._revision = from_revision
         # The id of the store that the revision belongs to.
         self._store: Optional[str] = None
+        self._snapshots = Snapshots() if current else None
+        # If true, the reader has keys from before this watch.
+        self._resumes = bool(from_revision)
+        # A watch with `current` that resumes announces its start with an empty batch.
+        self._announces_start = current
+        self._batch: Optional[Batch] = None
+        # The unread events of the last batch, for a loop over single events.
         self._events: deque[Event] = deque()
         self._connection: Optional[http.client.HTTPConnection] = None
         self._response: Optional[http.client.HTTPResponse] = None
@@ -80,18 +82,28 @@ class Watch:
     def __next__(self) -> Event:
         self._leave_parents_stream()
         with self._reading:
-            try:
-                while not self._events and not self._is_closed:
-                    if self._response is None:
-                        self._connect()
-                    else:
-                        self._read()
-            finally:
-                if self._is_closed:
-                    self._disconnect()
-            if not self._events:
-                raise StopIteration
+            while not self._events or self._is_closed:
+                batch = self._next_batch()
+                if batch is None:
+                    raise StopIteration
+                if batch.reset and self._resumes:
+                    self._end_with_gap('changes are missing: the watch cannot resume at from_revision. Use batches(), which then has reset')
+                self._events.extend(batch.events)
             return self._events.popleft()
+
+    def batches(self) -> Iterator[Batch]:
+        """Yields each revision whole, so that a program never sees half of a transaction.
+
+        With `current`, the first batch is the whole snapshot, or has no events if the watch resumes. Use this method
+        instead of iterating over the watch.
+        """
+        while True:
+            self._leave_parents_stream()
+            with self._reading:
+                batch = self._next_batch()
+            if batch is None:
+                return
+            yield batch
 
     def __enter__(self) -> Watch:
         return self
@@ -100,7 +112,7 @@ class Watch:
         self.close()
 
     def close(self) -> None:
-        """Does not block. A thread that waits for the next event ends its loop."""
+        """Does not block. Ends the loop before its next event, also in another thread."""
         self._leave_parents_stream()
         self._is_closed = True
         if self._reading.acquire(blocking=False):
@@ -110,6 +122,20 @@ class Watch:
             with suppress(OSError):
                 # Why not the method of a TLS socket: it also drops the state that the reader is using.
                 socket.socket.shutdown(in_use, socket.SHUT_RDWR)
+
+    def _next_batch(self) -> Optional[Batch]:
+        """None once the watch is closed."""
+        try:
+            while self._batch is None and not self._is_closed:
+                if self._response is None:
+                    self._connect()
+                else:
+                    self._read()
+        finally:
+            if self._is_closed:
+                self._disconnect()
+        batch, self._batch = self._batch, None
+        return None if self._is_closed else batch
 
     def _leave_parents_stream(self) -> None:
         """A forked process continues with a stream of its own."""
@@ -122,6 +148,8 @@ class Watch:
         query: dict[str, Any] = {'namespace': self._api.namespace, **self._bounds, 'progress_ms': _PROGRESS * 1000}
         if self._consistency is not None:
             query['consistency'] = self._consistency
+        if self._snapshots is not None:
+            query['current'] = 'true'
         if self._revision is not None:
             query['from_revision'] = self._revision
         try:
@@ -178,19 +206,53 @@ class Watch:
             self._end_with_gap(message['detail'])
         store = message.get('store', self._store)
         if self._store not in (None, store):
-            self._end_with_gap(f'changes are missing: the watch began in the store {self._store}, and has reached the store {store}')
+            return self._on_other_store(store)
         self._store = store
-        revision = message['revision']
+        revision, page = message['revision'], message.get('snapshot')
         try:
-            events = [Event(each['type'], each['key'], revision, self._entry(each)) for each in message.get('events', [])]
+            events = [
+                Event(each['type'], each['key'], revision if page is None else each['mod_revision'], self._entry(each))
+                for each in message.get('events', [])
+            ]
         except KvError:
             # The next connection gets this message again.
             self._disconnect()
             if self._is_closed:
                 return
             raise
-        self._revision = revision
-        self._events.extend(events)
+        if page is None:
+            self._on_changes(revision, events)
+        else:
+            self._on_page(revision, events, page)
+
+    def _on_changes(self, revision: int, events: list[Event]) -> None:
+        if self._snapshots is not None:
+            # Revision 0 means that a snapshot is on its way.
+            if revision == 0:
+                return
+            self._snapshots.record_changes(events)
+        if events or self._announces_start:
+            self._batch = Batch(revision, events)
+        self._revision, self._announces_start = revision, False
+
+    def _on_page(self, revision: int, puts: list[Event], flags: dict[str, bool]) -> None:
+        assert self._snapshots is not None
+        self._snapshots.add_page(puts, flags.get('first', False))
+        if not flags.get('last'):
+            return
+        if revision < (self._revision or 0):
+            self._snapshots.forget_revisions()
+        batch = self._snapshots.finish(revision)
+        if batch.events or batch.reset:
+            self._batch = batch
+        self._revision, self._announces_start = revision, False
+
+    def _on_other_store(self, store: str) -> None:
+        if self._snapshots is None:
+            self._end_with_gap(f'changes are missing: the watch began in the store {self._store}, and has reached the store {store}')
+        self._snapshots.forget_revisions()
+        self._store = self._revision = None
+        self._disconnect()
 
     def _end_with_gap(self, detail: str) -> NoReturn:
         self._is_closed = True
