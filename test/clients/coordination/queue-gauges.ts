@@ -6,6 +6,18 @@ import { type Clients, failingOnceAt } from './clients.ts';
 class Reader extends MetricReader {
   protected async onForceFlush(): Promise<void> {}
   protected async onShutdown(): Promise<void> {}
+
+  /** Collects, and returns each point as its name, its attributes and its value. */
+  async values(): Promise<unknown[][]> {
+    const { metrics = [] } = (await this.collect()).resourceMetrics.scopeMetrics[0] ?? {};
+    return metrics.flatMap(({ descriptor, dataPoints }) =>
+      dataPoints.map(({ attributes, value }) => [
+        descriptor.name,
+        ...Object.values(attributes),
+        value,
+      ]),
+    );
+  }
 }
 
 export function testQueueGauges({ connect }: Clients): void {
@@ -20,24 +32,39 @@ export function testQueueGauges({ connect }: Clients): void {
     await kv.put('queues/q/dead/b', { data: 1, attempts: 5 });
     await kv.put('queues/q/workers/w', '');
 
-    const { metrics = [] } = (await reader.collect()).resourceMetrics.scopeMetrics[0] ?? {};
-    const values = metrics.flatMap(({ descriptor, dataPoints }) =>
-      dataPoints.map(({ attributes, value }) => [
-        descriptor.name,
-        ...Object.values(attributes),
-        value,
-      ]),
-    );
+    const values = await reader.values();
     const queue = [kv.namespaceName, 'queues/q'];
-    expect(values).toEqual([
+    expect(values).toContainEqual(['kvstore.queue.up', failing.namespaceName, 'queues/other', 0]);
+    expect(values.filter((value) => value.includes('queues/q'))).toEqual([
       ['kvstore.queue.jobs', ...queue, 'waiting', 1],
       ['kvstore.queue.jobs', ...queue, 'delayed', 0],
       ['kvstore.queue.jobs', ...queue, 'running', 0],
       ['kvstore.queue.jobs', ...queue, 'dead', 1],
       ['kvstore.queue.workers', ...queue, 1],
       ['kvstore.queue.oldest_due_seconds', ...queue, expect.closeTo(640, -2)],
+      ['kvstore.queue.up', ...queue, 1],
     ]);
     expect(onError).toHaveBeenCalledTimes(1);
+  });
+
+  test('a slow count is reported by the next collection, and no value is repeated', async () => {
+    const queue = connect().queue('q');
+    const numbers = { ...(await queue.stats()), workers: 7 };
+    const slow = Promise.withResolvers<typeof numbers>();
+    const never = new Promise<never>(() => undefined);
+    const stats = jest
+      .spyOn(queue, 'stats')
+      .mockReturnValueOnce(slow.promise)
+      .mockReturnValue(never);
+    const reader = new Reader();
+    const meter = new MeterProvider({ readers: [reader] }).getMeter('application');
+    using _gauges = observeQueues(meter, [queue], { timeout: '1ms', onError: () => undefined });
+    const workers = async () =>
+      (await reader.values()).find(([name]) => name === 'kvstore.queue.workers')?.at(-1);
+    expect([await workers(), await workers()]).toEqual([NaN, NaN]);
+    expect(stats).toHaveBeenCalledTimes(1);
+    slow.resolve(numbers);
+    expect([await workers(), await workers()]).toEqual([7, NaN]);
   });
 
   test('a job that has returned to the front is due since its return', async () => {

@@ -1,5 +1,6 @@
 /** The numbers of a queue, each set at one revision. */
 import type { CallOptions, ReadOptions } from '../../model/options.ts';
+import type { KeyRange } from '../../model/range.ts';
 import { wallClockMs } from '../../runtime/clock.ts';
 import type { Host, HostClient } from '../host.ts';
 import { FRONT_MS, Layout } from './layout.ts';
@@ -18,44 +19,48 @@ export interface QueueStats extends JobCounts {
   readonly oldestDueMs: number;
 }
 
+/** Counting reads each key, so a long queue gets more than the client's timeout, up to the store's maximum. */
+const COUNT_TIMEOUT = { factor: 6, msMax: 60_000 };
+
 export async function countJobs(
-  { kv }: Host,
+  host: Host,
   folder: string,
   options?: CallOptions,
 ): Promise<JobCounts> {
-  return (await readCounts(kv, new Layout(folder), wallClockMs(), options)).counts;
+  return (await readCounts(host, new Layout(folder), wallClockMs(), options)).counts;
 }
 
 export async function readStats(
-  { kv }: Host,
+  host: Host,
   folder: string,
   options?: CallOptions,
 ): Promise<QueueStats> {
   const layout = new Layout(folder);
   const nowMs = wallClockMs();
-  const { counts, revision } = await readCounts(kv, layout, nowMs, options);
-  if (revision === 0) return { ...counts, workers: 0, oldestDueMs: 0 };
+  const { counts, workers, revision } = await readCounts(host, layout, nowMs, options);
   const at = { ...options, revision };
-  const [workers, dueSinceMs] = await Promise.all([
-    kv.count(layout.workers, at),
-    counts.waiting === 0 ? nowMs : readDueSinceMs(kv, layout, at),
-  ]);
+  const dueSinceMs = counts.waiting === 0 ? nowMs : await readDueSinceMs(host.kv, layout, at);
   return { ...counts, workers, oldestDueMs: Math.max(nowMs - dueSinceMs, 0) };
 }
 
-async function readCounts(kv: HostClient, layout: Layout, nowMs: number, options?: CallOptions) {
-  const request = { prefix: layout.dead, count_only: true };
-  const { count: dead = 0, revision = 0 } = await kv.call('List', request, options);
+async function readCounts(host: Host, layout: Layout, nowMs: number, options?: CallOptions) {
+  const { kv, timeoutMs } = host;
+  // This count is short, so a store that is down fails it within the usual timeout.
+  const request = { prefix: layout.workers, count_only: true };
+  const { count: workers = 0, revision = 0 } = await kv.call('List', request, options);
+  const longerMs = Math.min(COUNT_TIMEOUT.factor * timeoutMs, COUNT_TIMEOUT.msMax);
+  const timeout = options?.timeout ?? Math.max(timeoutMs, longerMs) / 1_000;
   // A store that was never written has revision 0, which in a request means the newest one.
-  if (revision === 0) return { revision, counts: { waiting: 0, delayed: 0, running: 0, dead } };
+  const count = async (range: KeyRange) =>
+    revision === 0 ? 0 : kv.count(range, { ...options, timeout, revision });
   const now = layout.waitingAt(nowMs + 1);
-  const at = { ...options, revision };
-  const [waiting, delayed, running] = await Promise.all([
-    kv.count({ prefix: layout.waiting, end: now }, at),
-    kv.count({ prefix: layout.waiting, start: now }, at),
-    kv.count(layout.running, at),
+  const [waiting, delayed, running, dead] = await Promise.all([
+    count({ prefix: layout.waiting, end: now }),
+    count({ prefix: layout.waiting, start: now }),
+    count(layout.running),
+    count(layout.dead),
   ]);
-  return { revision, counts: { waiting, delayed, running, dead } };
+  return { revision, workers, counts: { waiting, delayed, running, dead } };
 }
 
 /** A job that has returned to the front has no time in its key, and is due since it was written. */
