@@ -40,6 +40,13 @@ const STARTS: readonly WatchOptions[] = [
   { current: true, limit: 5 },
 ];
 
+test('returning from the batches ends a read that waits', async () => {
+  const batches = kv.watch('c/').batches();
+  const waiting = batches.next();
+  await batches.return();
+  expect(await waiting).toMatchObject({ done: true });
+});
+
 test.each(STARTS)(
   'a reader with %j that restarts after each batch misses and repeats nothing',
   async (options) => {

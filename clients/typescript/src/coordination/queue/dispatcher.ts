@@ -5,7 +5,9 @@
 import { putOperation } from '../../keys/atomic.ts';
 import { millisecondsOf } from '../../model/duration.ts';
 import { KvError } from '../../model/errors.ts';
+import { addAbortListener, removeAbortListener } from '../../runtime/abort.ts';
 import { nowMs } from '../../runtime/clock.ts';
+import { deferred } from '../../runtime/deferred.ts';
 import { checkOnlyOnRequest, type Lock } from '../locks/lock.ts';
 import { OutageBackoff } from '../outages.ts';
 import type { Alarm } from './alarm.ts';
@@ -62,9 +64,9 @@ export class Dispatcher {
     signal.addEventListener('abort', alarm.ring, { once: true });
   }
 
-  /** Rejects if the worker cannot watch the queue. */
-  start(): Promise<void> {
-    const { host, layout, alarm, settings } = this.#worker;
+  /** Rejects if the worker cannot watch the queue. A worker that stops does not wait for its watch. */
+  async start(): Promise<void> {
+    const { host, layout, alarm, settings, stopping } = this.#worker;
     const checkLock = checkOnlyOnRequest(this.#lock);
     const onChange = (hasDeparture: boolean): void => {
       checkLock();
@@ -76,7 +78,11 @@ export class Dispatcher {
       settings.onError(error);
     };
     const listener = { onChange, onError };
-    return this.#roster.start(host.kv, layout.workers, this.#lock.signal, listener);
+    const { promise: started, resolve, reject } = deferred<void>();
+    this.#roster.start(host.kv, layout.workers, this.#lock.signal, listener).then(resolve, reject);
+    if (stopping.aborted) return;
+    addAbortListener(stopping, resolve);
+    await started.finally(() => removeAbortListener(stopping, resolve));
   }
 
   /** Resolves when the lock is lost, or the worker has stopped. */
@@ -88,9 +94,12 @@ export class Dispatcher {
     let resumedAtMs = 0;
     while (!lost.aborted) {
       const isStored = jobs.outcomes.size === 0 || failuresAtStop >= FAILURES_AT_STOP_MAX;
-      if (stopping.aborted && jobs.active.size === 0 && isStored) return;
+      const hasOnlyOutcomes = stopping.aborted && jobs.active.size === 0;
+      if (hasOnlyOutcomes && isStored) return;
       try {
+        const unstored = jobs.outcomes.size;
         const waitMs = await this.#step();
+        if (hasOnlyOutcomes && jobs.outcomes.size >= unstored) failuresAtStop++;
         await alarm.wait(Math.min(waitMs, RECHECK_MS));
       } catch (error) {
         if (lost.aborted) return;

@@ -28,7 +28,7 @@ export async function recoverJobs(
     .map((job) =>
       layout.lockOf(job.key) === lock.name ? layout.unclaim(job) : failAttempt(context, job),
     );
-  while (moves.length > 0) {
+  while (moves.length > 0 && !context.stopping.aborted) {
     const batch = batchOf(moves);
     if ((await commitMoves(kv, lock, batch)) !== undefined) {
       moves = moves.slice(batch.length);

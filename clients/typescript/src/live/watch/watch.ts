@@ -119,7 +119,14 @@ export class Watch<Value = unknown>
    * Use this method instead of iterating over the watch.
    */
   batches(): Batches<Value> {
-    return this.#readBatches({ merges: false });
+    const batches = this.#readBatches({ merges: false });
+    const finish = batches.return.bind(batches);
+    // The `return` of a generator waits for a pending `next`, which a quiet watch never answers.
+    batches.return = (value) => {
+      this.close();
+      return finish(value);
+    };
+    return batches;
   }
 
   /** Also called by `break` in `for await`. */
