@@ -23,6 +23,8 @@ import { clearTimeout, setTimeout } from '../runtime/clock.ts';
 import { deferred } from '../runtime/deferred.ts';
 import { PendingCalls } from '../runtime/pending-calls.ts';
 import { rethrow } from '../runtime/rethrow.ts';
+import { RecentWrites } from './recent-writes.ts';
+import { awaitUserFunction } from './user-function.ts';
 
 /** The keys that a call reads or writes. */
 export interface Claim {
@@ -54,6 +56,8 @@ export interface UnfinishedWrites {
 }
 
 const HOLD_MS = 1_000;
+/** Each call is compared with all range writes, so their number has a bound. */
+const RANGE_WRITES_MAX = 128;
 
 /** Resolves when a call has finished, whether it succeeded or failed. */
 type Completion = Promise<void>;
@@ -80,6 +84,8 @@ interface Queue {
 interface NamespaceQueues {
   readonly keys: Map<string, Queue>;
   readonly ranges: Map<Completion, Interval>;
+  /** Set only while transactions ask for the unfinished writes. */
+  recent: RecentWrites | undefined;
 }
 
 export class CallOrder {
@@ -143,7 +149,7 @@ export class CallOrder {
           // Give up the position before the calls that wait behind it reach the client's timeout.
           const timer = setTimeout(onHoldTimeout, Math.min(HOLD_MS, this.#transport.timeoutMs / 2));
           try {
-            return await pending;
+            return await awaitUserFunction(pending, options);
           } finally {
             clearTimeout(timer);
           }
@@ -180,15 +186,11 @@ export class CallOrder {
   /** For a call that learns its keys only while it runs, and so cannot queue for them. */
   unfinishedWrites(namespace: string): UnfinishedWrites {
     const pending = this.#pendingByNamespace.get(namespace);
-    const ranges = new Map(pending?.ranges);
-    const writes = new Map<string, Completion>();
-    for (const [key, { lastWrite }] of pending?.keys ?? [])
-      if (lastWrite !== undefined) writes.set(key, lastWrite);
+    const recent = pending ? (pending.recent ??= recentWritesOf(pending)) : new RecentWrites();
+    const moment = recent.takeMoment();
     return {
-      includes: (key) =>
-        writes.has(key) || [...ranges.values()].some((each) => isWithin(key, each)),
-      finished: (options) =>
-        this.#transport.withTimeout(Promise.all([...writes.values(), ...ranges.keys()]), options),
+      includes: (key) => moment.includes(key),
+      finished: (options) => this.#transport.withTimeout(moment.finished, options),
     };
   }
 
@@ -211,6 +213,7 @@ export class CallOrder {
     const pending: NamespaceQueues = this.#pendingByNamespace.get(namespace) ?? {
       keys: new Map(),
       ranges: new Map(),
+      recent: undefined,
     };
     this.#pendingByNamespace.set(namespace, pending);
     const { promise: completion, resolve } = deferred<void>();
@@ -230,6 +233,7 @@ export class CallOrder {
       if (isWrite) {
         // This write waits for the whole queue, so later calls need to wait only for this write.
         pending.keys.set(key, { lastWrite: completion });
+        pending.recent?.beginKey(key, completion);
       } else {
         queue.reads ??= new Set();
         queue.reads.add(completion);
@@ -239,11 +243,9 @@ export class CallOrder {
     if (range !== undefined) {
       const ownInterval = intervalOf(range);
       for (const [key, queue] of pending.keys) if (isWithin(key, ownInterval)) waitBehind(queue);
-      for (const [other, interval] of pending.ranges) {
-        if (overlaps(ownInterval, interval)) earlier.push(other);
-      }
-      pending.ranges.set(completion, ownInterval);
+      addRangeWrite(pending, ownInterval, completion, earlier);
     }
+    if (pending.recent?.isFull === true) pending.recent = undefined;
     const leave = (): void => {
       this.#remove(namespace, keys, completion);
       resolve();
@@ -256,13 +258,53 @@ export class CallOrder {
     if (pending === undefined) return;
     for (const key of keys) {
       const queue = pending.keys.get(key) ?? {};
-      if (queue.lastWrite === completion) queue.lastWrite = undefined;
+      if (queue.lastWrite === completion) {
+        queue.lastWrite = undefined;
+        pending.recent?.endKey(key);
+      }
       queue.reads?.delete(completion);
       if (queue.lastWrite === undefined && !queue.reads?.size) pending.keys.delete(key);
     }
     pending.ranges.delete(completion);
+    pending.recent?.endRange(completion);
     // The last namespace stays, so that a program with one caller does not create it for each call.
     const isEmpty = pending.keys.size + pending.ranges.size === 0;
+    if (isEmpty) pending.recent = undefined;
     if (isEmpty && this.#pendingByNamespace.size > 1) this.#pendingByNamespace.delete(namespace);
   }
+}
+
+/**
+ * Adds the range writes that overlap `own` to `earlier`. If there are too many, the new one waits for all
+ * of them, and takes their place with an interval that covers them.
+ */
+function addRangeWrite(
+  { ranges, recent }: NamespaceQueues,
+  own: Interval,
+  completion: Completion,
+  earlier: Completion[],
+): void {
+  const replacesAll = ranges.size >= RANGE_WRITES_MAX;
+  let covered = own;
+  for (const [other, interval] of ranges) {
+    if (replacesAll || overlaps(own, interval)) earlier.push(other);
+    if (replacesAll) covered = hullOf(covered, interval);
+  }
+  if (replacesAll) ranges.clear();
+  ranges.set(completion, covered);
+  recent?.beginRange(own, completion);
+}
+
+function recentWritesOf({ keys, ranges }: NamespaceQueues): RecentWrites {
+  const recent = new RecentWrites();
+  for (const [key, { lastWrite }] of keys) if (lastWrite) recent.beginKey(key, lastWrite);
+  for (const [completion, interval] of ranges) recent.beginRange(interval, completion);
+  return recent;
+}
+
+function hullOf(one: Interval, other: Interval): Interval {
+  return {
+    from: one.from < other.from ? one.from : other.from,
+    to: one.to > other.to ? one.to : other.to,
+  };
 }

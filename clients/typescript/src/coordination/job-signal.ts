@@ -1,14 +1,9 @@
-/**
- * The signal of one job, which follows its lock until the job ends. It is made at first use.
- *
- * A signal of `AbortSignal.any` is not collected while it has a listener. Given to a handler that
- * leaves one behind, it would keep the job in memory for as long as the worker runs.
- */
+/** The signal of one job, which follows its lock until the job ends. It is made at first use. */
+import { addAbortListener, removeAbortListener } from '../runtime/abort.ts';
+
 export class JobSignal {
   #lockSignal: AbortSignal | undefined;
   #controller: AbortController | undefined;
-  /** Takes the listener in place of the lock's signal, on which Node.js would warn of more than ten. */
-  #link: AbortSignal | undefined;
 
   constructor(lockSignal: AbortSignal) {
     this.#lockSignal = lockSignal;
@@ -17,9 +12,8 @@ export class JobSignal {
   get(): AbortSignal {
     if (this.#controller === undefined) {
       this.#controller = new AbortController();
-      this.#link = this.#lockSignal && AbortSignal.any([this.#lockSignal]);
-      if (this.#link?.aborted === true) this.#abort();
-      else this.#link?.addEventListener('abort', this.#abort);
+      if (this.#lockSignal?.aborted === true) this.#abort();
+      else addAbortListener(this.#lockSignal, this.#abort);
     }
     return this.#controller.signal;
   }
@@ -36,9 +30,9 @@ export class JobSignal {
   }
 
   detach(): void {
-    this.#link?.removeEventListener('abort', this.#abort);
+    removeAbortListener(this.#lockSignal, this.#abort);
     if (this.#lockSignal?.aborted === false) this.#lockSignal = undefined;
   }
 
-  readonly #abort = (): void => this.#controller?.abort(this.#link?.reason);
+  readonly #abort = (): void => this.#controller?.abort(this.#lockSignal?.reason);
 }

@@ -13,6 +13,7 @@ import {
 import { checkDuration, type Duration, wholeSeconds } from '../model/duration.ts';
 import { KvError } from '../model/errors.ts';
 import { checkSignal } from '../model/options.ts';
+import { withAnySignal } from '../runtime/abort.ts';
 import { type Complete, Completion } from './completion.ts';
 import type { Host } from './host.ts';
 import { JobSignal } from './job-signal.ts';
@@ -64,12 +65,23 @@ export async function once(
   checkTick(tick, 'the tick');
   checkFunction(job, 'the job');
   checkOptions(options, RULES);
-  const { ttl = '15s', remember = '7d', prefix = ONCE_PREFIX } = options;
+  return withAnySignal([...host.closing, options.signal], (signal) =>
+    runOnce(host, name, tick, job, { ...options, signal }),
+  );
+}
+
+async function runOnce(
+  host: Host,
+  name: string,
+  tick: string | number,
+  job: (run: OnceRun) => unknown,
+  options: OnceOptions & { readonly signal: AbortSignal },
+): Promise<boolean> {
+  const { ttl = '15s', remember = '7d', prefix = ONCE_PREFIX, signal } = options;
   if (wholeSeconds(remember) === 0) throw invalid('remember must be at least 1 second');
-  const { kv, closing } = host;
+  const { kv } = host;
   const folder = folderOf(prefix, name);
   const doneKey = `${folder}done/${tick}`;
-  const signal = AbortSignal.any(closing.concat(options.signal ?? []));
   const ownLocks: Lock[] = [];
 
   /** Whether this call has finished the job. Undefined if nobody has. */

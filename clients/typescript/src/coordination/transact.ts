@@ -8,6 +8,7 @@
  * commit was sent.
  */
 import type { UnfinishedWrites } from '../calls/call-order.ts';
+import { awaitUserFunction } from '../calls/user-function.ts';
 import { needsString } from '../keys/text-counters.ts';
 import { checkFunction, checkOptions } from '../model/checks.ts';
 import { ConflictBackoff } from '../model/conflicts.ts';
@@ -88,10 +89,9 @@ class TransactCall<Result> {
     const { kv } = this.#host;
     const snapshot = new Snapshot(kv, this.#options, this.#earlierWrites);
     const tx = new BufferedTransaction(kv, snapshot);
-    const work = this.#work;
     let hasWorkReturned = false;
     try {
-      const result = await this.#turns.holdDuring(() => work(tx));
+      const result = await this.#runWork(tx, snapshot);
       hasWorkReturned = true;
       tx.end();
       const keys = tx.concatenatedKeys();
@@ -106,15 +106,21 @@ class TransactCall<Result> {
     }
   }
 
+  #runWork(tx: BufferedTransaction, snapshot: Snapshot): Promise<Result> {
+    const work = this.#work;
+    return this.#turns.holdDuring(() =>
+      awaitUserFunction(work(tx), this.#options, () => snapshot.checks()),
+    );
+  }
+
   /** Reads `keys` as numbers. Returns undefined if the function was written for their texts. */
   async #runWithCounters(
     snapshot: Snapshot,
     keys: readonly string[],
   ): Promise<{ readonly tx: BufferedTransaction; readonly result: Result } | undefined> {
     const tx = new BufferedTransaction(this.#host.kv, snapshot, keys);
-    const work = this.#work;
     try {
-      const result = await this.#turns.holdDuring(() => work(tx));
+      const result = await this.#runWork(tx, snapshot);
       return tx.writesCounter() ? { tx, result } : undefined;
     } catch (thrown) {
       if (needsString(thrown)) return undefined;

@@ -1,3 +1,4 @@
+import { addAbortListener, removeAbortListener } from './abort.ts';
 import { clearTimeout, setTimeout } from './clock.ts';
 
 /** Keeps a timer from holding a Node.js process open. */
@@ -14,13 +15,13 @@ export function sleep(
   return new Promise((resolve, reject) => {
     const end = (): void => {
       clearTimeout(timer);
-      signal?.removeEventListener('abort', end);
+      removeAbortListener(signal, end);
       if (signal?.aborted === true) reject(signal.reason as Error);
       else resolve();
     };
     const timer = setTimeout(end, ms);
     onTimer?.(timer);
-    signal?.addEventListener('abort', end);
+    addAbortListener(signal, end);
     if (signal?.aborted === true) end();
   });
 }

@@ -20,6 +20,7 @@ import type { Entry } from '../../model/entry.ts';
 import { isStoreFull, KvError } from '../../model/errors.ts';
 import { callOptionsOf, type ReadOptions } from '../../model/options.ts';
 import { encodeValue, type JsonBytes, jsonBytesOf } from '../../model/value.ts';
+import { withAnySignal } from '../../runtime/abort.ts';
 import { nowMs } from '../../runtime/clock.ts';
 import { rethrow } from '../../runtime/rethrow.ts';
 import { sleep, unref } from '../../runtime/timer.ts';
@@ -133,7 +134,9 @@ export class Lock implements AsyncDisposable {
         ...(margin !== undefined && { margin }),
       });
       try {
-        const revision = await waiter.acquire(lease, deadline, closing);
+        const revision = await withAnySignal([signal, closing, lease.signal], (ending) =>
+          waiter.acquire(lease, deadline, ending),
+        );
         closing?.throwIfAborted();
         return new Lock(kv, name, revision, lease, closing, keepsProcessAlive);
       } catch (thrown) {
@@ -241,11 +244,8 @@ class LockWaiter {
   }
 
   /** Acquires the lock, and returns its fencing revision. */
-  async acquire(lease: Lease, deadline: number, closing?: AbortSignal): Promise<number> {
+  async acquire(lease: Lease, deadline: number, signal: AbortSignal): Promise<number> {
     const options = callOptionsOf(this.#options);
-    const signal = AbortSignal.any(
-      [options.signal, closing, lease.signal].flatMap((each) => each ?? []),
-    );
     for (let attempt = 1; ; attempt++) {
       const leftMs = deadline - nowMs();
       const mayWait = leftMs > 0;
