@@ -17,7 +17,7 @@ import {
   UNIMPLEMENTED,
 } from '@kvstore/features/etcd/api';
 import type { RpcServer, Status, StreamCall, UnaryCall } from '@kvstore/grpc';
-import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
+import { closesConnection, REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
 import {
   type AnswerMemory,
   type Credentials,
@@ -106,7 +106,7 @@ abstract class GrpcExchange<Call extends UnaryCall | StreamCall> {
     const metadata = { [REQUEST_ID_HEADER]: this.requestId, 'kv-detail': why.detail };
     const status = etcdStatusOf(why);
     this.#statusCode = status.code;
-    return { ...status, metadata };
+    return { ...status, metadata, retiresConnection: closesConnection(why) };
   }
 }
 

@@ -19,7 +19,7 @@ import {
   methods,
   partsOf,
 } from '@kvstore/features/etcd/api';
-import { onClosed, REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
+import { closesConnection, onClosed, REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
 import {
   type AnswerMemory,
   type Credentials,
@@ -164,6 +164,8 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
   fail(failure: Failure): void {
     const response = this.#httpResponse;
     if (response.destroyed) return;
+    if (closesConnection(failure) && !response.headersSent)
+      response.setHeader('connection', 'close');
     const status = etcdStatusOf(failure);
     if (this.#kind === 'single' && !response.headersSent)
       return answerError(response, status, failure.detail);

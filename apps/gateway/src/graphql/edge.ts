@@ -12,6 +12,7 @@
  */
 import { failure, FailureException, refuse } from '@kvstore/contract';
 import type { RequestCode } from '@kvstore/metrics';
+import { closesConnection } from '@kvstore/nest-kit';
 import {
   type AnswerBudget,
   AnswerMemory,
@@ -194,6 +195,8 @@ export class GraphqlEdge {
     context.text.hasMutationBegun ||= isMutation;
     const executed = await execute(prepared, context, undefined, context.text);
     const errors = responseErrors(executed.errors, this.#calls, exchange.requestId);
+    if (errors.some(({ extensions }) => closesConnection(extensions)))
+      exchange.closeAfterResponse();
     const lost = isMutation ? lostResultsError(prepared.plan, executed) : undefined;
     if (lost !== undefined) errors.push(responseError(lost, this.#calls, exchange.requestId));
     const code = errors[0]?.extensions.code ?? 'OK';

@@ -6,7 +6,7 @@
 import { ProtoWriter } from '@kvstore/api';
 import { errorRow, type Failure } from '@kvstore/contract';
 import type { Status } from '@kvstore/grpc';
-import { REQUEST_ID_HEADER } from '@kvstore/nest-kit';
+import { closesConnection, REQUEST_ID_HEADER } from '@kvstore/nest-kit';
 
 const DOMAIN = 'kvstore';
 const TYPE_PREFIX = 'type.googleapis.com/google.rpc.';
@@ -18,6 +18,7 @@ export function grpcFailure(failure: Failure, requestId: string): Status {
   return {
     code: errorRow(failure.code).grpc,
     message,
+    retiresConnection: closesConnection(failure),
     metadata: {
       [REQUEST_ID_HEADER]: requestId,
       'grpc-status-details-bin': statusBytes({ ...failure, detail: message }, requestId),

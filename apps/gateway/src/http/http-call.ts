@@ -59,6 +59,10 @@ export class HttpCall implements TraceableCall {
     return this.field('kv-retry-age');
   }
 
+  closeAfterResponse(): void {
+    this.setHeader('connection', 'close');
+  }
+
   setHeader(name: string, value: number | string): void {
     this.reply.raw.setHeader(name, value);
   }

@@ -15,6 +15,8 @@ export interface AnswerSink {
   isBackedUp(request: Http1Request): boolean;
   /** Called when `request` has been answered. Earlier requests may still be pending. */
   onAnswered(request: Http1Request): void;
+  /** Closes the connection once the requests in flight are answered. */
+  drain(): void;
 }
 
 export interface AnswerParts {
@@ -85,6 +87,11 @@ export class Http1Request {
     // The array holds alternating names and values.
     for (let i = 0; i < fields.length; i += 2) if (fields[i] === name) return fields[i + 1];
     return undefined;
+  }
+
+  /** Closes the connection after this response, and those of the other requests in flight. */
+  closeAfterResponse(): void {
+    this.#sink.drain();
   }
 
   /**

@@ -15,6 +15,7 @@ export type { HttpReply, HttpRequest } from './http/http-types.ts';
 export type { UpgradeHandler } from './http/web-sockets.ts';
 export {
   problemResponse,
+  closesConnection,
   ProblemException,
   problemOf,
   RELEASE_HEADER,

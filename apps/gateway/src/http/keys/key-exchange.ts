@@ -65,6 +65,8 @@ export interface KeyExchange extends TraceableCall {
   timeoutMs: number;
   /** Whether `respondParts` has sent something, so that no other answer can follow. */
   readonly hasBegun: boolean;
+  /** Must be called before `respond`. */
+  closeAfterResponse(): void;
   /** Reads the body. May be called once. */
   readValue(): BodyReadResult | Promise<BodyReadResult>;
   /**
@@ -212,6 +214,10 @@ export class HotExchange implements KeyExchange {
 
   setTraceResponse(value: string): void {
     this.#request.extraHeaderLines += `${TRACE_RESPONSE}: ${value}\r\n`;
+  }
+
+  closeAfterResponse(): void {
+    this.#request.closeAfterResponse();
   }
 
   readValue(): Uint8Array {

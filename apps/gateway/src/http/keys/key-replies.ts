@@ -8,7 +8,7 @@
  */
 import { type Entry, jsonParts, type MessageSchema, operationOf, piecesOf } from '@kvstore/api';
 import { checkTags, type Failure } from '@kvstore/contract';
-import { problemResponse, REQUEST_ID_HEADER } from '@kvstore/nest-kit';
+import { closesConnection, problemResponse, REQUEST_ID_HEADER } from '@kvstore/nest-kit';
 import {
   type AnswerMemory,
   checkContentType,
@@ -158,6 +158,7 @@ export function answerProblem(exchange: KeyExchange, failure: Failure, extraHead
   const { status, headers, body } = problemResponse(failure, exchange.requestId);
   let fields = '';
   for (const name in headers) fields += `${name}: ${headers[name]}\r\n`;
+  if (closesConnection(failure)) exchange.closeAfterResponse();
   exchange.respond(status, fields + extraHeaders, body);
 }
 

@@ -21,6 +21,8 @@ export interface Status {
   readonly code: number;
   readonly message: string;
   readonly metadata?: ResponseMetadata;
+  /** Tells the client to make its next calls on a new connection. Its open calls go on. */
+  readonly retiresConnection?: boolean;
 }
 
 const PRINTABLE_WITHOUT_PERCENT = /^[\x20-\x24\x26-\x7e]*$/;

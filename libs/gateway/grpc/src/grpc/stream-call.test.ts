@@ -132,6 +132,23 @@ function watch(options: CallOptions = {}, request = NOTHING): Watched {
   return { call, seen, end: new Promise((resolve) => call.on('status', resolve)) };
 }
 
+test('a retired connection takes no new calls, and its open ones go on until the server closes', async () => {
+  const kept = watch();
+  await until(() => calls.length === 1);
+  const refused = watch();
+  await until(() => calls.length === 2);
+  calls[1]!.end({ code: status.UNAVAILABLE, message: 'Elsewhere.', retiresConnection: true });
+  await refused.end;
+  watch();
+  await until(() => calls.length === 3);
+  expect(calls[2]!.socket).not.toBe(calls[0]!.socket);
+  calls[0]!.write(Buffer.from('still open'));
+  await until(() => kept.seen.length === 1);
+  for (const peer of raws) peer.close();
+  await server.close(60_000);
+  expect(await kept.end).toMatchObject({ details: 'The server is closing.' });
+});
+
 test('messages of any size arrive in order, followed by the status and its metadata', async () => {
   const { seen, end } = watch();
   await until(() => calls.length === 1);

@@ -203,6 +203,7 @@ export class StreamCall implements StreamReceiver {
   end(status: Status = OK): void {
     if (this.#isEnded) return;
     this.#markEnded();
+    if (status.retiresConnection === true) this.#stream.retireConnection();
     const isOk = status.code === StatusCode.ok && status.metadata === undefined;
     if (!this.#headersSent) this.#stream.sendHeaders(onlyTrailers(status), /* endStream */ true);
     else this.#stream.sendTrailers(isOk ? OK_TRAILERS : trailers(status));

@@ -133,6 +133,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
 
   fail(status: Status): void {
     this.#markAnswered();
+    if (status.retiresConnection === true) this.#stream.retireConnection();
     const metadata = { ...status.metadata, ...this.trailingMetadata };
     this.#stream.sendHeaders(onlyTrailers({ ...status, metadata }), /* endStream */ true);
   }

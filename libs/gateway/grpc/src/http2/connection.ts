@@ -53,6 +53,8 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   nowMs: number;
   /** When the last stream was closed. */
   idleSinceMs: number;
+  /** Asks the peer to open no more streams. */
+  readonly retire: () => void;
   readonly #limits: Http2Limits;
   readonly #handler: RequestHandler<Request>;
   readonly #output: Output;
@@ -93,12 +95,14 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     readonly output: Output;
     readonly nowMs: number;
     readonly onPingAck: (payload: Buffer) => void;
+    readonly retire: () => void;
   }) {
     const { limits, handler, nowMs } = options;
     this.#limits = limits;
     this.#handler = handler;
     this.#output = options.output;
     this.#onPingAck = options.onPingAck;
+    this.retire = options.retire;
     this.nowMs = nowMs;
     this.idleSinceMs = nowMs;
     this.#sender = new Sender(options.output, this, limits.queuedBytesMax);

@@ -44,6 +44,7 @@ export interface SenderHost {
    */
   onWorkEnd(stream: Http2Stream): void;
   resetStream(stream: Http2Stream, code: ErrorCode): void;
+  readonly retire: () => void;
 }
 
 /**
@@ -168,6 +169,10 @@ export class Sender implements StreamSender {
     stream.trailers = block;
     this.#host.onWorkEnd(stream);
     this.#sendQueued(stream);
+  }
+
+  retireConnection(): void {
+    this.#host.retire();
   }
 
   abort(stream: Http2Stream, code: ErrorCode): void {

@@ -80,8 +80,9 @@ export class Http2Session {
     this.#lastActivityMs = nowMs;
     this.#output = new Output(socket, () => owner.scheduleFlush(this));
     const onPingAck = (payload: Buffer): void => this.#onPingAck(payload);
+    const retire = (): void => this.#retire();
     const output = this.#output;
-    this.#connection = new Http2Connection({ limits, handler, output, nowMs, onPingAck });
+    this.#connection = new Http2Connection({ limits, handler, output, nowMs, onPingAck, retire });
     this.#parser = new FrameParser(this.#connection.handleFrame);
     this.#sendPreface();
     socket.on('data', (chunk: Buffer) => this.#read(chunk));
@@ -101,8 +102,14 @@ export class Http2Session {
     }
   }
 
-  /** Stops accepting streams, and lets the open streams finish. */
+  /** Stops accepting streams, ends the endless ones, and lets the others finish. */
   drain(): void {
+    this.#retire();
+    if (this.#state === 'draining') this.#connection.drainStreams();
+  }
+
+  /** Stops accepting streams. The open ones go on, however long they take. */
+  #retire(): void {
     if (this.#state !== 'open') return;
     this.#state = 'draining';
     this.#drainStartedMs = performance.now();
@@ -114,7 +121,6 @@ export class Http2Session {
     // With the highest possible id, this GOAWAY refuses no stream.
     this.#sendGoaway(STREAM_ID_MAX, ErrorCode.noError, '');
     this.#output.writeFrame(FrameType.ping, NO_FLAGS, CONNECTION_STREAM, DRAIN_PING_PAYLOAD);
-    this.#connection.drainStreams();
   }
 
   destroy(): void {

@@ -48,6 +48,7 @@ export interface StreamSender {
   sendMessage(stream: Http2Stream, prefix: Buffer, message: Uint8Array): void;
   sendTrailers(stream: Http2Stream, block: Buffer): void;
   abort(stream: Http2Stream, code: ErrorCode): void;
+  retireConnection(): void;
   /** Whether the bytes queued on the connection exceed its memory limit. */
   readonly isOverfull: boolean;
   /** Whether the peer is far behind with reading. */
@@ -144,6 +145,11 @@ export class Http2Stream {
   /** Resets the stream and drops its queue. The receiver is notified as for any other reset. */
   abort(code: ErrorCode): void {
     this.#sender.abort(this, code);
+  }
+
+  /** Asks the peer to open no more streams on this connection, which closes after its last one. */
+  retireConnection(): void {
+    this.#sender.retireConnection();
   }
 
   /** The socket of the stream's connection. */

@@ -67,6 +67,14 @@ export function problemResponse(
   return { status: problem.status, headers, body };
 }
 
+/**
+ * Whether the connection closes after this failure. The gateway's DNS name may have moved to the new
+ * primary region, and a client resolves it again only for a new connection.
+ */
+export function closesConnection({ code }: Pick<Failure, 'code'>): boolean {
+  return code === 'NOT_PRIMARY';
+}
+
 /** Answers with the problem. `extraHeaders` may add headers, e.g. `allow`. */
 export function writeProblem(
   response: ServerResponse,
@@ -75,6 +83,7 @@ export function writeProblem(
   extraHeaders: ProblemHeaders = {},
 ): void {
   const { status, headers, body } = problemResponse(failure, requestId);
+  if (closesConnection(failure)) headers['connection'] = 'close';
   response.writeHead(status, { ...headers, ...extraHeaders, 'content-length': body.length });
   response.end(body);
 }
