@@ -2,6 +2,7 @@
 
 import json
 import socket
+import ssl
 import threading
 import time
 import unittest
@@ -90,6 +91,59 @@ class Writes(BehindProxy):
         change = self.kv.transaction().get('a').delete('a')
         change.commit()
         self.assertTrue(change.results[0].value == LARGE)
+
+
+class Connections(unittest.TestCase):
+    """Faults of connections. The server gives each connection to the next function of `serve`."""
+
+    def client(self, *serve, **options):
+        listener = socket.create_server(('127.0.0.1', 0))
+        self.addCleanup(listener.close)
+        self.accepted = []
+
+        def accept():
+            for each in serve:
+                self.accepted.append(listener.accept()[0])
+                self.addCleanup(self.accepted[-1].close)
+                each(self.accepted[-1])
+
+        threading.Thread(target=accept, daemon=True).start()
+        scheme = 'https' if 'tls' in options else 'http'
+        return KvClient(f'{scheme}://127.0.0.1:{listener.getsockname()[1]}', **options)
+
+    @staticmethod
+    def entry(value):
+        entry = {'key': 'k', 'value': value, 'content_type': 'text/plain', 'mod_revision': 1}
+        body = json.dumps({'results': [{'status': 'ok', **entry}]})
+        return f'HTTP/1.1 200 OK\r\ncontent-length: {len(body)}\r\n\r\n{body}'.encode()
+
+    def answer_once(self, value):
+        return lambda connection: (connection.recv(65536), connection.sendall(self.entry(value)))
+
+    def test_bytes_on_an_idle_connection_answer_no_later_request(self):
+        kv = self.client(self.answer_once('ann'), self.answer_once('bob'))
+        kv.get('ann')
+        self.accepted[0].sendall(self.entry('ann'))
+        self.assertEqual(kv.get('bob').value, 'bob')
+
+    def test_a_silently_dropped_connection_leaves_time_for_a_retry(self):
+        kv = self.client(self.answer_once('first'), self.answer_once('second'), timeout=4)
+        # The gateway is known as quick, however busy this machine is.
+        with patch('time.monotonic', return_value=0):
+            kv.get('k')
+        self.assertEqual(kv.get('k').value, 'second')
+
+    def test_a_write_whose_handshake_fails_was_not_applied(self):
+        kv = self.client(lambda connection: connection.close(), tls=ssl.create_default_context(), timeout=0.2)
+        with self.assertRaises(KvError) as raised:
+            kv.put('k', 1)
+        self.assertEqual(raised.exception.code, 'UNAVAILABLE')
+
+    def test_a_write_without_a_client_certificate_was_not_applied(self):
+        alert = ssl.SSLError(1, '[SSL: TLSV13_ALERT_CERTIFICATE_REQUIRED] tlsv13 alert certificate required')
+        with patch('http.client.HTTPConnection.getresponse', side_effect=alert), self.assertRaises(KvError) as raised:
+            self.client(lambda connection: None).put('k', 1)
+        self.assertEqual([raised.exception.code, raised.exception.reason], ['UNAUTHENTICATED', 'client-certificate'])
 
 
 class Batches(BehindProxy):

@@ -57,7 +57,8 @@ func NewClient(endpoints []string, options ...grpc.DialOption) (*Client, error) 
 		options = append([]grpc.DialOption{grpc.WithInsecure()}, options...)
 	}
 	size := grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(messageMax))
-	options = append([]grpc.DialOption{size}, options...)
+	options = append([]grpc.DialOption{size, keepAlive}, options...)
+	options = append(options, grpc.WithChainUnaryInterceptor(recordDelivery))
 	client := &Client{gateways: &gateways{}}
 	for _, endpoint := range endpoints {
 		connection, err := grpc.Dial(endpoint, options...)

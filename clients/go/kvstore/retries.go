@@ -47,7 +47,8 @@ func (c *Client) call(
 			age := strconv.FormatInt(triedAt.Sub(unknownSince).Milliseconds()+1, 10)
 			tryContext = metadata.AppendToOutgoingContext(tryContext, "kv-retry-age", age)
 		}
-		err := errorOf(try(tryContext, api))
+		var requests delivery
+		err := errorOf(try(context.WithValue(tryContext, deliveryKey{}, &requests), api))
 		cancel()
 		if err == nil {
 			return nil
@@ -58,7 +59,7 @@ func (c *Client) call(
 		if err.isOfOneGateway {
 			wrongStore = err
 		}
-		if writes && err.isUnknown && unknownSince.IsZero() {
+		if writes && err.isUnknown && !requests.isUnsent() && unknownSince.IsZero() {
 			unknownSince = triedAt
 		}
 		if err.Retryable() && ctx.Err() != context.Canceled {
@@ -73,7 +74,7 @@ func (c *Client) call(
 			if unknownSince.IsZero() {
 				return ctx.Err()
 			}
-			return &Error{Code: ErrCommitUnknown.Code, Message: "it may have been applied: " + ctx.Err().Error(), cause: ctx.Err()}
+			return &Error{Code: ErrCommitUnknown.Code, Message: mayBeApplied + ctx.Err().Error(), cause: ctx.Err()}
 		}
 		if !unknownSince.IsZero() {
 			return commitUnknown(err)
@@ -86,12 +87,14 @@ func (c *Client) call(
 	}
 }
 
+const mayBeApplied = "the write may have been applied. The last attempt failed with: "
+
 // unchangedClaim is true of one try, but not of those before it.
 var unchangedClaim = regexp.MustCompile(`^Nothing was (changed|written)[.:,] ?|[.,:;] (and |so )?[Nn]othing was (changed|written)`)
 
 func commitUnknown(last *Error) *Error {
 	cause := last.Code + ": " + unchangedClaim.ReplaceAllString(last.Message, "")
-	return &Error{Code: ErrCommitUnknown.Code, Message: "it may have been applied; last try: " + cause}
+	return &Error{Code: ErrCommitUnknown.Code, Message: mayBeApplied + cause}
 }
 
 // pauseAfter is at least the time that a rate limit asks for, unless there is another gateway: each has its own limit.

@@ -10,7 +10,7 @@ import json
 from typing import Any, Mapping, Sequence, Union
 
 from ._api import Api
-from ._errors import KvError, as_kv_error, cause_of
+from ._errors import KvError, as_kv_error, commit_unknown
 from ._retries import REMEMBERED
 
 ITEMS_MAX = 1000
@@ -81,7 +81,7 @@ class _Request:
 
     def _fail(self, at: int, error: KvError) -> None:
         if self._is_unknown(at) and error.code != 'COMMIT_UNKNOWN' and error.code not in REMEMBERED:
-            error = KvError('COMMIT_UNKNOWN', f'it may have been applied; last try: {cause_of(error)}')
+            error = commit_unknown(error)
         self._settled[at] = error
 
     def _is_unknown(self, at: int) -> bool:

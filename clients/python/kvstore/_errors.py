@@ -47,6 +47,12 @@ def cause_of(error: BaseException) -> str:
     return f'{error.code}: {detail_of(error)}' if isinstance(error, KvError) else repr(error)
 
 
+def commit_unknown(last: BaseException, first: Optional[KvError] = None) -> KvError:
+    """The error of a write whose last attempt ended with `last`. `first` is an earlier attempt that may have been applied."""
+    why = '' if first is None else f' ({first._message})'
+    return KvError('COMMIT_UNKNOWN', f'the write may have been applied{why}. The last attempt failed with: {cause_of(last)}')
+
+
 def as_kv_error(error: Exception) -> KvError:
     """Wraps another exception, such as that of a token function."""
     if isinstance(error, KvError):

@@ -7,15 +7,18 @@ import http.client
 import json
 import os
 import re
+import select
+import socket
 import ssl
 import threading
+import time
 from contextlib import closing, suppress
 from typing import Any, Callable, Optional, Union
 from urllib.parse import SplitResult, urlsplit
 
 from ._answers import error_of, foreign_error
 from ._checks import check_text
-from ._errors import KvError, cause_of, invalid
+from ._errors import KvError, commit_unknown, invalid
 from ._retries import Retries
 from ._store import STORE_ID_HEADER, ExpectedStore
 
@@ -26,6 +29,12 @@ _SHARE_OF_TRY = 3
 _TRY_MIN = 0.5
 # What a call sends has a second more for so many bytes.
 _BYTES_PER_SECOND = 256 * 1024
+# An answer may take this many times as long as the last one before its connection is suspected.
+_LATENCY_MARGIN = 4
+# Counting and deleting a range take as long as the range is large.
+_UNBOUNDED_WORK = re.compile(r'DELETE /keys\?|GET /keys\?.*count_only=')
+# In TLS 1.3 these arrive after the request was written, but the server has not read it.
+_CLIENT_CERTIFICATE_ALERT = re.compile('_ALERT_(.*CERTIFICATE|UNKNOWN_CA)')
 
 
 class Gateways:
@@ -39,6 +48,7 @@ class Gateways:
             raise invalid('tls is given, but nothing would be encrypted: begin the addresses with https://')
         self._tls = tls
         self._current = 0
+        self._latency = 0.0
         self._own = threading.local()
         self._store = ExpectedStore([url.netloc for url in self._urls]) if len(self._urls) > 1 else None
 
@@ -71,7 +81,7 @@ class Gateways:
             except Exception as error:
                 if isinstance(error, KvError) and error.code == 'INTERNAL' and 'idempotency-key' in headers:
                     # The store may fail in this way after it has applied the write.
-                    raise KvError('COMMIT_UNKNOWN', f'it may have been applied; last try: {cause_of(error)}') from error
+                    raise commit_unknown(error) from error
                 if not isinstance(error, KvError) or not retries.wait(error, gateway, self._current):
                     raise retries.final_error(error)
 
@@ -86,24 +96,31 @@ class Gateways:
     ) -> tuple[http.client.HTTPResponse, bytes]:
         # Why not a part of the time to send: a try needs all of it.
         more = len(body or b'') // _BYTES_PER_SECOND + waits
-        share = left if len(self._urls) == 1 else min(left, max(left / _SHARE_OF_TRY, _TRY_MIN) + more)
+        share = min(left, max(left / _SHARE_OF_TRY, _TRY_MIN) + more)
         current = self._current
         open_connections = self._open_connections()
         connection = open_connections.pop(current, None) or self._connection(current)
-        connection.timeout = share
-        if connection.sock is not None:
-            connection.sock.settimeout(share)
+        # An idle connection that is readable was closed, or has bytes that answer no request.
+        if connection.sock is not None and _is_readable(connection.sock):
+            connection.close()
+        # With one gateway, time is held back only in case a kept connection was dropped without a reset.
+        is_quick = self._latency * _LATENCY_MARGIN < share and not _UNBOUNDED_WORK.match(f'{method} {path}')
+        connection.timeout = share if len(self._urls) > 1 or (connection.sock is not None and is_quick) else left
+        is_sent = False
+        began = time.monotonic()
         try:
+            if connection.sock is None:
+                connection.connect()
+            connection.sock.settimeout(connection.timeout)
+            is_sent = True
             response = self._send(connection, method, path, headers, body)
             answer = response.read()
         except (OSError, http.client.HTTPException) as cause:
             connection.close()
             self._failed(current)
-            address = self._urls[current].netloc
-            # Nothing was sent to one that refuses the connection.
-            is_unknown = 'idempotency-key' in headers and not isinstance(cause, ConnectionRefusedError)
-            code = 'COMMIT_UNKNOWN' if is_unknown else 'UNAVAILABLE'
-            raise KvError(code, f'no answer from {address} ({cause})', not is_unknown) from cause
+            raise _network_error(self._urls[current].netloc, cause, is_sent and 'idempotency-key' in headers) from cause
+        if waits == 0:
+            self._latency = time.monotonic() - began
         open_connections[current] = connection
         if response.status < 300:
             if self._store is not None:
@@ -130,7 +147,7 @@ class Gateways:
                 return response
             error = self._refusal(current, response, response.read(), False)
         except (OSError, http.client.HTTPException) as cause:
-            error = KvError('UNAVAILABLE', f'no answer from {self._urls[current].netloc} ({cause})', True)
+            error = _network_error(self._urls[current].netloc, cause, False)
         connection.close()
         self._failed(current)
         raise error
@@ -183,6 +200,26 @@ class Gateways:
     def _failed(self, current: int) -> None:
         if self._current == current:
             self._current = (current + 1) % len(self._urls)
+
+
+def _is_readable(sock: socket.socket) -> bool:
+    if isinstance(sock, ssl.SSLSocket) and sock.pending() > 0:
+        return True
+    # Windows has no `poll`, and elsewhere `select` refuses high descriptors.
+    if not hasattr(select, 'poll'):
+        return bool(select.select([sock], [], [], 0)[0])
+    poll = select.poll()
+    poll.register(sock, select.POLLIN)
+    return bool(poll.poll(0))
+
+
+def _network_error(address: str, cause: Exception, may_be_applied: bool) -> KvError:
+    if isinstance(cause, ssl.SSLError) and _CLIENT_CERTIFICATE_ALERT.search(str(cause)):
+        error = KvError('UNAUTHENTICATED', f'{address} needs a client certificate that it trusts ({cause})')
+        error.reason = 'client-certificate'
+        return error
+    code = 'COMMIT_UNKNOWN' if may_be_applied else 'UNAVAILABLE'
+    return KvError(code, f'no answer from {address} ({cause})', not may_be_applied)
 
 
 def _url_of(address: Any) -> SplitResult:

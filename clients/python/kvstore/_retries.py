@@ -11,7 +11,7 @@ import time
 from typing import Optional
 
 from ._backoff import backoff
-from ._errors import KvError, cause_of
+from ._errors import KvError, commit_unknown
 
 REMEMBERED = {'CONDITION_FAILED', 'KEY_NOT_FOUND', 'LEASE_NOT_FOUND', 'UNIQUE_VIOLATION', 'IDEMPOTENCY_CONFLICT'}
 
@@ -74,7 +74,7 @@ class Retries:
         if unknown := self.errors.get('COMMIT_UNKNOWN'):
             if isinstance(last, KvError) and (last is unknown or last.promoted or last.code in REMEMBERED):
                 return last
-            error = KvError('COMMIT_UNKNOWN', f'it may have been applied: {unknown._message}; last try: {cause_of(last)}')
+            error = commit_unknown(last, unknown)
         elif not isinstance(last, KvError) or not last.retryable:
             return last
         elif last.code == 'UNAVAILABLE' and 'WRONG_STORE' in self.errors:
@@ -85,7 +85,7 @@ class Retries:
             first = next(iter(self.errors.values()))
             if last.code == 'WRONG_STORE' or str(first) == str(last):
                 return last
-            error = KvError(last.code, f'{last._message}; first try: {first}', True)
+            error = KvError(last.code, f'{last._message}. The first attempt failed with: {first}', True)
         error.__cause__ = last
         return error
 
