@@ -4,6 +4,7 @@
  * a time.
  */
 import { execFileSync } from 'node:child_process';
+import { resolve } from 'node:path';
 import type { Layout } from '../apps/supervisor/src/cli/arguments.ts';
 import {
   layoutOption,
@@ -23,10 +24,11 @@ import {
 } from './programs/figures.ts';
 import { NATS_BUCKET, type Operation, type Sample, type Target } from './programs/messages.ts';
 import { writeProgramPages } from './programs/pages.ts';
-import { buildProgram, RunningProgram } from './programs/running-program.ts';
+import { buildProgram, type Contender, RunningProgram } from './programs/running-program.ts';
 import { machine } from './report/machine.ts';
 import { describeCommit } from './report/pages.ts';
 import { progress, warn } from './report/table.ts';
+import { exportClient } from './systems/checkout.ts';
 import { startKvstoreCluster } from './systems/kvstore-cluster.ts';
 import { NATS_KV_VERSION_MIN, startNatsKv } from './systems/nats-kv.ts';
 import { authorityFile, makeCertificate, USER } from './systems/security.ts';
@@ -35,12 +37,17 @@ import { Teardown } from './teardown.ts';
 const OPTIONS = {
   layout: { type: 'string', default: 'both' },
   rounds: { type: 'string', default: '5' },
-  seconds: { type: 'string', default: '1' },
+  /** How long one client does one work in a round. */
+  ms: { type: 'string', default: '1000' },
   tls: { type: 'boolean', default: false },
   /** The Node.js that runs the program. The stores keep this one. */
   node: { type: 'string', default: process.execPath },
   /** Also measures our client through `fetch`. */
   'with-fetch': { type: 'boolean', default: false },
+  /** Compares our client with that of this commit, instead of with the peers. */
+  base: { type: 'string' },
+  /** A module that each program loads first, such as one that starts a tracer. */
+  import: { type: 'string' },
   'cpu-prof': { type: 'string' },
   /** Runs the variants of the manual, and replaces their figures there. */
   publish: { type: 'boolean', default: false },
@@ -52,14 +59,10 @@ const OPERATIONS: readonly Operation[] = ['get', 'lease get', 'put'];
 /** A new node compiles its code for about ten seconds of load. */
 const WARM_UP_ROUNDS = 3;
 
-interface Contender {
-  readonly title: string;
-  readonly target: Target;
-}
-
 export async function benchPrograms(args: readonly string[]): Promise<ProgramsResult[]> {
   const given = parseOptions(args, OPTIONS);
-  await buildProgram();
+  if (given.publish && (given.base ?? given.import) !== undefined)
+    throw new UsageError('--publish takes neither --base nor --import');
   if (given.publish) return publish(given);
   const layouts: Layout[] =
     given.layout === 'both' ? ['nodes', 'services'] : [layoutOption(given.layout)];
@@ -84,7 +87,7 @@ async function publish(given: Options): Promise<ProgramsResult[]> {
 
 async function measureLayout(layout: Layout, given: Options): Promise<ProgramsResult> {
   const rounds = positiveInteger('rounds', given.rounds, 3);
-  const seconds = positiveInteger('seconds', given.seconds, 3);
+  const seconds = positiveInteger('ms', given.ms) / 1_000;
   const node = execFileSync(given.node, ['--version'], { encoding: 'utf8' }).trim();
   const teardown = new Teardown();
   try {
@@ -93,13 +96,22 @@ async function measureLayout(layout: Layout, given: Options): Promise<ProgramsRe
     const runtime = {
       node: given.node,
       authorityFile: given.tls ? authorityFile(directory) : undefined,
+      preload: given.import === undefined ? undefined : resolve(given.import),
       cpuProfiles: profileDirectory(given['cpu-prof']),
     };
     const programs = new Map<Contender, RunningProgram>();
     for (const contender of contenders)
-      programs.set(contender, await RunningProgram.start(contender.target, runtime, teardown));
+      programs.set(contender, await RunningProgram.start(contender, runtime, teardown));
     const works = await runRounds(programs, rounds, seconds);
-    const result = { layout, tls: given.tls, node, machine: machine(directory), works };
+    const result = {
+      layout,
+      tls: given.tls,
+      node,
+      rounds,
+      seconds,
+      machine: machine(directory),
+      works,
+    };
     process.stderr.write(`${titleOf(result)}\n\n${tableOf(works)}\n\n`);
     return result;
   } finally {
@@ -115,25 +127,32 @@ async function startStores(
 ): Promise<Contender[]> {
   const certificate = given.tls ? makeCertificate(directory) : undefined;
   const login = given.tls ? USER : undefined;
-  const [ours, etcd, nats] = await Promise.all([
+  const [ours, program] = await Promise.all([
     startKvstoreCluster(directory, teardown, { layout, certificate }),
+    buildProgram(),
+  ]);
+  const own: Target = { client: 'kvstore', address: (await ours.endpoints()).http, login };
+  const contenders = [{ title: 'KVStore', target: own, program }];
+  if (given['with-fetch'])
+    contenders.push({ title: 'KVStore by fetch', target: { ...own, usesFetch: true }, program });
+  if (given.base !== undefined) {
+    const ofBase = await buildProgram(exportClient(given.base, directory));
+    return [...contenders, { title: `client of ${given.base}`, target: own, program: ofBase }];
+  }
+  const [etcd, nats] = await Promise.all([
     startPeer(true, directory, teardown, certificate),
     startNatsKv(NATS_BUCKET, directory, teardown, certificate),
   ]);
-  const own: Target = { client: 'kvstore', address: (await ours.endpoints()).http, login };
-  const contenders = [{ title: 'KVStore', target: own }];
-  if (given['with-fetch'])
-    contenders.push({ title: 'KVStore by fetch', target: { ...own, usesFetch: true } });
   if (typeof etcd !== 'string') {
     // TLS has no server name for an IP address, which gRPC warns about.
     const address = (await etcd.endpoints()).http.replace('127.0.0.1', 'localhost');
-    contenders.push({ title: 'etcd3', target: { client: 'etcd3', address, login } });
+    contenders.push({ title: 'etcd3', target: { client: 'etcd3', address, login }, program });
   }
   if (nats === undefined)
     warn(`NATS KV SKIPPED: set KVSTORE_NATS_BIN to a nats-server ${NATS_KV_VERSION_MIN} or later`);
   else {
     const { title, address } = nats;
-    contenders.push({ title, target: { client: 'nats-kv', address, login } });
+    contenders.push({ title, target: { client: 'nats-kv', address, login }, program });
   }
   return contenders;
 }

@@ -31,6 +31,9 @@ export interface ProgramsResult {
   readonly tls: boolean;
   /** The version that runs the program. */
   readonly node: string;
+  readonly rounds: number;
+  /** The length of each sample. */
+  readonly seconds: number;
   readonly machine: Machine;
   readonly works: readonly WorkFigures[];
 }

@@ -41,7 +41,7 @@ function allFigures(commit: string, main: ProgramsResult, all: readonly Programs
     ]),
   );
   return [
-    `Commit \`${commit}\`, on ${main.machine.cpus} cores of ${main.machine.model}. Ours / the peer's, with ${titleOf(main)}:`,
+    `Commit \`${commit}\`, on ${main.machine.cpus} cores of ${main.machine.model}, in ${main.rounds} rounds of ${main.seconds} s. Ours / the peer's, with ${titleOf(main)}:`,
     markdownTable(['work, callers', 'peer', 'calls a second', 'p99 ms', 'CPU µs a call'], rates),
     "Our rate, and our client's CPU time, as multiples of the peer's:",
     markdownTable(['work, callers', 'peer', ...all.map(titleOf)], ratios),

@@ -8,28 +8,43 @@ import type { Teardown } from '../teardown.ts';
 import type { Load, Sample, Target } from './messages.ts';
 
 /** Inside the checkout, where the program finds the clients of the peers. */
-const PROGRAM = join(THIS_CHECKOUT, 'dist/bench/program.mjs');
+const PROGRAMS = join(THIS_CHECKOUT, 'dist/bench');
+
+export interface Contender {
+  readonly title: string;
+  readonly target: Target;
+  /** The result of `buildProgram`. */
+  readonly program: string;
+}
 
 export interface Runtime {
   /** The path of Node.js. */
   readonly node: string;
   /** The certificate of the authority that the stores use. */
   readonly authorityFile: string | undefined;
+  /** A module that is loaded before the program. */
+  readonly preload: string | undefined;
   readonly cpuProfiles: string | undefined;
 }
 
-/** Compiles the program, because Node.js 20 cannot run TypeScript. */
-export async function buildProgram(): Promise<void> {
+/**
+ * Compiles the program, because Node.js 20 cannot run TypeScript, and returns its path. `client` is
+ * the entry file of another version of our client.
+ */
+export async function buildProgram(client?: string): Promise<string> {
+  const outfile = join(PROGRAMS, client === undefined ? 'program.mjs' : 'program-of-base.mjs');
   await build({
     entryPoints: [join(import.meta.dirname, 'program.ts')],
-    outfile: PROGRAM,
+    outfile,
     bundle: true,
     format: 'esm',
     platform: 'node',
     target: 'node20',
     conditions: ['kvstore-source'],
     external: ['etcd3', 'nats', '@nats-io/kv'],
+    alias: client === undefined ? {} : { '@kvstore/client': client },
   });
+  return outfile;
 }
 
 export class RunningProgram {
@@ -38,21 +53,24 @@ export class RunningProgram {
 
   /** Resolves when the program has written its keys. */
   static async start(
-    target: Target,
+    contender: Contender,
     runtime: Runtime,
     teardown: Teardown,
   ): Promise<RunningProgram> {
-    const program = new RunningProgram(target, runtime, teardown);
+    const program = new RunningProgram(contender, runtime, teardown);
     await program.#nextMessage();
     return program;
   }
 
-  private constructor(target: Target, runtime: Runtime, teardown: Teardown) {
-    const { node, authorityFile, cpuProfiles } = runtime;
+  private constructor({ target, program }: Contender, runtime: Runtime, teardown: Teardown) {
+    const { node, authorityFile, preload, cpuProfiles } = runtime;
     const isProfiled = cpuProfiles !== undefined && target.client === 'kvstore';
-    this.#child = fork(PROGRAM, [JSON.stringify(target)], {
+    this.#child = fork(program, [JSON.stringify(target)], {
       execPath: node,
-      execArgv: isProfiled ? ['--cpu-prof', `--cpu-prof-dir=${cpuProfiles}`] : [],
+      execArgv: [
+        ...(isProfiled ? ['--cpu-prof', `--cpu-prof-dir=${cpuProfiles}`] : []),
+        ...(preload === undefined ? [] : ['--import', preload]),
+      ],
       env: authorityFile === undefined ? {} : { NODE_EXTRA_CA_CERTS: authorityFile },
       stdio: ['ignore', 2, 2, 'ipc'],
     });

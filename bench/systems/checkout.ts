@@ -12,17 +12,21 @@ export function builtCheckout(version: string, scratch: string): string {
   return existsSync(join(version, 'dist/package')) ? resolve(version) : exported(version, scratch);
 }
 
+/** Exports only the TypeScript client of a commit, and returns its entry file. */
+export function exportClient(commit: string, directory: string): string {
+  if (!isCommit(commit)) throw new UsageError(`"${commit}" is not a commit of this checkout`);
+  extract(commit, join(directory, 'client'), 'clients/typescript/src');
+  return join(directory, 'client/clients/typescript/src/index.ts');
+}
+
 function exported(commit: string, directory: string): string {
-  if (!git('rev-parse', '--verify', '--end-of-options', `${commit}^{commit}`)) {
+  if (!isCommit(commit)) {
     throw new UsageError(
       `"${commit}" is neither a built checkout (npm run bundle) nor a commit of this one`,
     );
   }
   progress(`building ${commit}`);
-  mkdirSync(directory, { recursive: true });
-  const archive = `${directory}.tar`;
-  run(THIS_CHECKOUT, 'git', 'archive', '--output', archive, commit);
-  run(directory, 'tar', '-xf', archive);
+  extract(commit, directory);
   // Hard-links the packages if the lockfile and the file system are the same. Links to workspaces
   // are relative.
   const isLinked =
@@ -31,6 +35,17 @@ function exported(commit: string, directory: string): string {
   if (!isLinked) run(directory, 'npm', 'ci');
   run(directory, process.execPath, 'scripts/bundle.mjs');
   return directory;
+}
+
+function isCommit(name: string): boolean {
+  return git('rev-parse', '--verify', '--end-of-options', `${name}^{commit}`);
+}
+
+function extract(commit: string, directory: string, ...paths: readonly string[]): void {
+  mkdirSync(directory, { recursive: true });
+  const archive = `${directory}.tar`;
+  run(THIS_CHECKOUT, 'git', 'archive', '--output', archive, commit, ...paths);
+  run(directory, 'tar', '-xf', archive);
 }
 
 /** Returns whether the git command succeeds. */
