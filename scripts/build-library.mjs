@@ -25,7 +25,7 @@ execFileSync(process.execPath, [tsc, ...project], { stdio: ['ignore', 2, 2] });
 const manifest = {
   type: 'commonjs',
   sideEffects: false,
-  browser: { './src/http/sockets/socket-wire.js': './src/http/sockets/no-sockets.js' },
+  browser: { './src/http/dispatcher/dispatcher-wire.js': './src/http/dispatcher/no-dispatcher.js' },
 };
 writeFileSync(join(out, 'package.json'), `${JSON.stringify(manifest, undefined, 2)}\n`);
 await compile(globSync('{src,testing}/**/*.ts', { cwd: client }), {

@@ -1,14 +1,17 @@
 /** Whatever a program does to redirect `fetch` also redirects the client. Each case is a process of its own. */
 import { execFile } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { eventually } from '@kvstore/testing';
 import { build } from 'esbuild';
 import { entryJson, RawServer, response } from '../../clients/typescript/test/raw-server.ts';
 import { Authority } from '../../libs/platform/tls/src/authority/index.ts';
 import { root } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
+/** Far below the time for which the servers keep an idle connection. */
+const EXIT_MS_MAX = 30_000;
 const run = promisify(execFile);
 const directory = temporaryDirectory();
 const client = join(directory.path, 'client.mjs');
@@ -17,7 +20,7 @@ const ENTRY = { contents: `export * from '@kvstore/client'`, resolveDir: root };
 /** Answers with its name, and with the transport that has reached it. It also accepts a tunnel. */
 const serve = (name: string, tls?: Parameters<typeof RawServer.start>[1]) =>
   RawServer.start(({ line, headers, socket }) => {
-    const wire = 'sec-fetch-mode' in headers ? 'fetch' : 'sockets';
+    const wire = 'sec-fetch-mode' in headers ? 'fetch' : 'dispatcher';
     const entry = response(entryJson(`${name} by ${wire}`), 'keep-alive: timeout=600\r\n');
     socket.write(line.startsWith('CONNECT') ? 'HTTP/1.1 200 OK\r\n\r\n' : entry);
   }, tls);
@@ -43,19 +46,23 @@ for (const [title, node] of RUNTIMES) {
         const show = async (kv = new KvClient(url)) => console.log((await kv.get('k')).value);
         const setAgent = (make) => {
           new Headers();
-          const keys = [1, 2].map((version) => Symbol.for('undici.globalDispatcher.' + version));
-          const used = keys.find((key) => globalThis[key].constructor.name === 'Agent');
-          globalThis[used] = make(globalThis[used]);
+          const [first, second] = [1, 2].map((version) => Symbol.for('undici.globalDispatcher.' + version));
+          // As undici's setGlobalDispatcher does. Since its version 8, the first key has an adapter.
+          const Adapter = globalThis[first].constructor;
+          const agent = (globalThis[second] = make(globalThis[second] ?? globalThis[first]));
+          globalThis[first] = Adapter.name === 'Agent' ? agent : new Adapter(agent);
         };
         ${code}`;
       const [file, ...args] = [...command, '--input-type=module', '-e', program];
-      return (await run(file, args, { env, cwd: root })).stdout.trim().split('\n');
+      return (await run(file, args, { env, cwd: root, timeout: EXIT_MS_MAX })).stdout
+        .trim()
+        .split('\n');
     };
 
-    test('sockets are used, also after the program has used fetch', async () => {
+    test('the dispatcher is used, also after the program has used fetch', async () => {
       using store = await serve('store');
       const code = 'await show(); await (await fetch(url)).text(); await show();';
-      expect(await output(store.url, code)).toEqual(['store by sockets', 'store by sockets']);
+      expect(await output(store.url, code)).toEqual(['store by dispatcher', 'store by dispatcher']);
     });
 
     test.each([
@@ -66,6 +73,10 @@ for (const [title, node] of RUNTIMES) {
       [
         'a replaced global fetch',
         'const real = fetch; globalThis.fetch = (_, init) => real(OTHER, init); await show();',
+      ],
+      [
+        'a wrapper with the name and length of fetch',
+        'const real = fetch; globalThis.fetch = function fetch(_, init = {}) { return real(OTHER, init); }; await show();',
       ],
       [
         'a proxy around the global fetch',
@@ -83,11 +94,13 @@ for (const [title, node] of RUNTIMES) {
         `setAgent((agent) => agent.compose((next) => (options, handler) => next({ ...options, origin: OTHER }, handler)));
         await show();`,
       ],
-    ])('%s keeps its route', async (_name, code) => {
+    ])('%s keeps its route', async (name, code) => {
       using store = await serve('store');
       using other = await serve('other');
       const program = `const OTHER = ${JSON.stringify(other.url)}; ${code}`;
-      expect(await output(store.url, program)).toEqual(['other by fetch']);
+      expect(await output(store.url, program)).toEqual([
+        name.includes('fetch') ? 'other by fetch' : 'other by dispatcher',
+      ]);
     });
 
     test.each(['create', 'headers'])(
@@ -98,7 +111,57 @@ for (const [title, node] of RUNTIMES) {
         const { subscribe } = await import('node:diagnostics_channel');
         subscribe('undici:request:${channel}', () => console.log('seen'));
         await show();`;
-        expect(await output(store.url, code)).toEqual(['seen', 'store by fetch']);
+        expect(await output(store.url, code)).toEqual(['seen', 'store by dispatcher']);
+      },
+    );
+
+    test('a program ends by itself if its host has two addresses, and after a timeout', async () => {
+      using store = await serve('store');
+      using silent = await RawServer.start(() => undefined);
+      const code = `
+        const addresses = [{ address: '::1', family: 6 }, { address: '127.0.0.1', family: 4 }];
+        (await import('node:dns')).default.lookup = (_host, _options, done) => setImmediate(done, null, addresses);
+        await show(new KvClient('localhost:${store.port}'));
+        await new KvClient('localhost:${silent.port}').get('k', { timeout: '50ms' }).catch((error) => console.log(error.code));`;
+      expect(await output(store.url, code)).toEqual(['store by dispatcher', 'DEADLINE_EXCEEDED']);
+    });
+
+    test('idle connections are reused while a test has faked setImmediate', async () => {
+      using store = await serve('store');
+      const code = `
+        const kv = new KvClient(url, { retry: false });
+        await show(kv);
+        await new Promise((resolve) => setTimeout(resolve, 10));
+        globalThis.setImmediate = () => undefined;
+        await show(kv);`;
+      expect(await output(store.url, code)).toHaveLength(2);
+      expect(store.sockets).toHaveLength(1);
+    });
+
+    test.each(['repeats its answer', 'closes the connection'])(
+      'a call is answered if the server %s while the program computes',
+      async (fault) => {
+        const [received, struck] = ['received', 'struck'].map((name) =>
+          join(directory.path, name),
+        ) as [string, string];
+        for (const file of [received, struck]) rmSync(file, { force: true });
+        const answerFor = (line: string) =>
+          response(entryJson(line.slice(-3)), 'keep-alive: timeout=600\r\n');
+        using store = await RawServer.start(({ line, socket }) => socket.write(answerFor(line)));
+        const code = `
+          const { existsSync, writeFileSync } = await import('node:fs');
+          const kv = new KvClient(url, { retry: false });
+          await kv.get('ann');
+          writeFileSync(${JSON.stringify(received)}, '');
+          const end = Date.now() + 20;
+          while (!existsSync(${JSON.stringify(struck)}) || Date.now() < end);
+          console.log((await kv.get('bob')).value);`;
+        const lines = output(store.url, code);
+        await eventually('the first answer', () => existsSync(received));
+        const strike = () => writeFileSync(struck, '');
+        if (fault === 'closes the connection') store.sockets[0]?.end(strike);
+        else store.sockets[0]?.write(answerFor('ann'), strike);
+        expect(await lines).toEqual(['bob']);
       },
     );
 
@@ -114,7 +177,7 @@ for (const [title, node] of RUNTIMES) {
       if (node === process.execPath) expect(proxy.requests).not.toEqual([]);
     });
 
-    test('NODE_EXTRA_CA_CERTS is trusted, and the certificate of a global agent is presented', async () => {
+    test('NODE_EXTRA_CA_CERTS is trusted, a missing client certificate is a definite error, and the certificate of a global agent is presented', async () => {
       const authority = Authority.open(join(directory.path, 'authority'), 'test');
       const files = authority.ensureCertificate('both', { name: 'both', hosts: ['127.0.0.1'] });
       const pair = {
@@ -125,13 +188,25 @@ for (const [title, node] of RUNTIMES) {
       using mutual = await serve('mutual', { ...pair, ca: authority.cert, requestCert: true });
       const code = `
         await show();
+        await new KvClient('https://127.0.0.1:${mutual.port}').put('k', 1).catch((error) => console.log(error.code));
         setAgent((agent) => new agent.constructor({ connect: ${JSON.stringify(pair)} }));
         await show(new KvClient('https://127.0.0.1:${mutual.port}'));`;
       const env = { NODE_EXTRA_CA_CERTS: authority.caFile };
       expect(await output(`https://127.0.0.1:${open.port}`, code, env)).toEqual([
-        'open by sockets',
-        'mutual by fetch',
+        'open by dispatcher',
+        'UNAUTHENTICATED',
+        'mutual by dispatcher',
       ]);
+    });
+
+    (node === process.execPath ? test : test.skip)('nock may start after the client', async () => {
+      using store = await serve('store');
+      const code = `
+        const kv = new KvClient(url);
+        const { default: nock } = await import('nock');
+        nock(url).get(/keys/).reply(200, ${JSON.stringify(entryJson('mock'))});
+        await show(kv);`;
+      expect(await output(store.url, code)).toEqual(['mock']);
     });
 
     test.each(['{}', '{ fetch }'])(
@@ -153,13 +228,13 @@ for (const [title, node] of RUNTIMES) {
   });
 }
 
-test("a page's bundle has no sockets", async () => {
+test("a page's bundle has no code for the dispatcher", async () => {
   const bundle = async (conditions: string[]) => {
     const options = { stdin: ENTRY, bundle: true, write: false, conditions } as const;
     return (await build({ ...options, platform: 'browser' })).outputFiles[0]?.text;
   };
   for (const text of [await bundle([]), await bundle(['kvstore-source'])]) {
     expect(text).toContain('function fetchWire');
-    expect(text).not.toContain('ResponseParser');
+    expect(text).not.toContain('globalDispatcher');
   }
 });

@@ -181,8 +181,10 @@ function hintsFor(error: unknown, command: string | undefined, exitCode: number)
   return hints;
 }
 
-/** A TLS port resets the connection of a plain HTTP request. */
+/** A TLS port resets or closes the connection of a plain HTTP request. */
 function isReset(error: unknown): boolean {
   const { code, cause } = error as NodeJS.ErrnoException;
-  return code === 'ECONNRESET' || (cause !== undefined && isReset(cause));
+  return (
+    code === 'ECONNRESET' || code === 'UND_ERR_SOCKET' || (cause !== undefined && isReset(cause))
+  );
 }

@@ -10,9 +10,9 @@ import { ClientLocks } from './coordination/locks/client-locks.ts';
 import { type GrantOptions, Lease } from './coordination/locks/lease.ts';
 import type { Consistency } from './gen/operations.ts';
 import { Credentials } from './http/credentials.ts';
+import { preferDispatcher } from './http/dispatcher/dispatcher-wire.ts';
 import { fetchWire } from './http/fetch-wire.ts';
 import type { Fetch } from './http/fetch.ts';
-import { preferSockets } from './http/sockets/socket-wire.ts';
 import { checkedToken, type Token, type User, userToken } from './http/token.ts';
 import { NO_TRACING, type Tracing } from './http/tracing.ts';
 import { Transport } from './http/transport.ts';
@@ -72,8 +72,8 @@ export interface ConnectionOptions {
   /** Sent with every request, but not when a watch connects. */
   readonly headers?: Readonly<Record<string, string>>;
   /**
-   * Sends all requests. The default is the platform's `fetch`, or faster sockets on Node.js unless
-   * the program has redirected `fetch`.
+   * Sends all requests. The default is the global `fetch`. On Node.js, most requests go straight to
+   * the dispatcher behind it, unless the program has replaced that `fetch`.
    */
   readonly fetch?: Fetch;
   /** The WebSocket class for watches, on platforms that have none: `import { WebSocket } from 'ws'`. */
@@ -144,7 +144,7 @@ export class Connection {
       retry,
       retryWhenFull: options.retryWhenFull,
       headers,
-      wire: options.fetch ? byFetch : preferSockets(byFetch, tracing),
+      wire: options.fetch ? byFetch : preferDispatcher(byFetch, tracing, headers),
       tracing,
     });
     this.pipeline = new Pipeline(transport, this.locks);

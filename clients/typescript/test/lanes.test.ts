@@ -76,7 +76,7 @@ test('a call that ends in the queue is not sent, fails for certain, and frees no
 });
 
 test('the default timeout of a queued call starts when it is sent', async () => {
-  const { sent, put, burst, answerAll } = heldClient({ timeout: '10s' });
+  const { sent, put, burst, answerAll } = heldClient({ timeout: '10s', retry: false });
   const calls = [...burst(MAX), put('last')];
   await new Promise((resolve) => setTimeout(resolve, 300));
   await answerAll();

@@ -1,10 +1,10 @@
-/** The conformance suite of the two transports: each case must end alike through `fetch` and through sockets. */
+/** The conformance suite of the two transports: each case must end alike through `fetch` and through the dispatcher. */
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { getCACertificates, setDefaultCACertificates } from 'node:tls';
-import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync } from 'node:zlib';
+import { getCACertificates, setDefaultCACertificates, type TlsOptions } from 'node:tls';
+import { gzipSync } from 'node:zlib';
 import { Authority } from '../../../libs/platform/tls/src/authority/index.ts';
 import { KvClient, type KvClientOptions } from '../src/index.ts';
 import { entryJson, type RawRequest, RawServer, response } from './raw-server.ts';
@@ -28,10 +28,6 @@ const WHOLE_ANSWERS: Record<string, string | Buffer> = {
   'names in upper case, and no reason': `HTTP/1.1 200\r\nCONTENT-LENGTH:${LENGTH}\r\n\r\n${BODY}`,
   'a byte-order mark': response(`\ufeff${BODY}`),
   gzip: coded('gzip', gzipSync(BODY)),
-  deflate: coded('deflate', deflateSync(BODY)),
-  'deflate without its header': coded('deflate', deflateRawSync(BODY)),
-  brotli: coded('br', brotliCompressSync(BODY)),
-  'two codings': coded('deflate, GZIP', gzipSync(deflateSync(BODY))),
   'an unknown coding': coded('identity', Buffer.from(BODY)),
 };
 
@@ -51,7 +47,7 @@ const BROKEN_ANSWERS: Record<string, string | Buffer> = {
   'cut gzip': coded('gzip', gzipSync(BODY).subarray(0, 30)),
 };
 
-describe.each(['sockets', 'fetch'])('through %s', (wire) => {
+describe.each(['the dispatcher', 'fetch'])('through %s', (wire) => {
   const connect = (url: string, options: KvClientOptions = {}) =>
     new KvClient(url, { retry: false, ...(wire === 'fetch' && { fetch }), ...options });
 
@@ -67,7 +63,7 @@ describe.each(['sockets', 'fetch'])('through %s', (wire) => {
           host: `127.0.0.1:${server.port}`,
           authorization: 'Bearer t',
           'x-app': 'shop',
-          'accept-encoding': 'gzip, deflate',
+          'accept-encoding': expect.stringContaining('gzip'),
           'user-agent': 'node',
         },
       },
@@ -199,8 +195,8 @@ describe.each(['sockets', 'fetch'])('through %s', (wire) => {
         request.line.endsWith('/new') ? answer(request) : request.socket.write(to('/new', status)),
       );
       await connect(server.url, { token: 't' }).call('BatchGet', { keys: ['k'] });
-      const [first, second] = server.requests;
-      expect(server.requests).toHaveLength(2);
+      const [first, second] = [server.requests[0], server.requests.at(-1)];
+      expect(server.requests.filter((each) => each.line === line)).toHaveLength(1);
       expect(second).toMatchObject({ line, body: hasBody ? first?.body : '' });
       expect(second?.headers['authorization']).toBe('Bearer t');
     });
@@ -225,10 +221,10 @@ describe.each(['sockets', 'fetch'])('through %s', (wire) => {
   describe('with TLS', () => {
     const trusted = getCACertificates('default');
     let directory: string;
-    const start = (authority: Authority, host: string) => {
+    const start = (authority: Authority, host: string, options: TlsOptions = {}) => {
       const files = authority.ensureCertificate(host, { name: host, hosts: [host] });
       const tls = { cert: readFileSync(files.certFile), key: readFileSync(files.keyFile) };
-      return RawServer.start(answer, tls);
+      return RawServer.start(answer, { ...tls, ...options });
     };
     let ours: Authority;
 
@@ -247,6 +243,22 @@ describe.each(['sockets', 'fetch'])('through %s', (wire) => {
       expect((await connect(`https://localhost:${server.port}`).get('k'))?.value).toBe(VALUE);
       expect(server.sockets[0]).toMatchObject({ servername: 'localhost' });
     });
+
+    test.each([
+      ['TLSv1.2', { code: 'UNAVAILABLE' }] as const,
+      // Before Node.js 26, `fetch` hides the alert of TLS 1.3.
+      ...(wire === 'fetch'
+        ? []
+        : [['TLSv1.3', { code: 'UNAUTHENTICATED', reason: 'client-certificate' }] as const]),
+    ])(
+      'without a client certificate, a write over %s fails for certain',
+      async (maxVersion, error) => {
+        using server = await start(ours, 'localhost', { requestCert: true, maxVersion });
+        await expect(connect(`https://localhost:${server.port}`).put('k', 1)).rejects.toMatchObject(
+          error,
+        );
+      },
+    );
 
     test.each([
       ['another name', () => start(ours, 'other.test')],

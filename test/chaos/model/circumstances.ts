@@ -48,7 +48,7 @@ export type Circumstances = {
   readonly transport: Transport;
 };
 
-const TRANSPORTS = ['fetch', 'sockets'] as const;
+const TRANSPORTS = ['fetch', 'dispatcher'] as const;
 export type Transport = (typeof TRANSPORTS)[number];
 
 /** A prime that is at least the longest list of choices. The array has one column more. */
@@ -92,7 +92,7 @@ function transportOf(seed: number): Transport {
   const given = process.env['RUN_TRANSPORT'] ?? TRANSPORTS[seed % TRANSPORTS.length];
   const transport = TRANSPORTS.find((each) => each === given);
   if (transport !== undefined) return transport;
-  throw new Error(`RUN_TRANSPORT is "${given}". Set it to fetch or sockets, or unset it.`);
+  throw new Error(`RUN_TRANSPORT is "${given}". Set it to fetch or dispatcher, or unset it.`);
 }
 
 /** The drawn faults that can strike: each needs a proxy, roles or a token function. */

@@ -7,7 +7,9 @@ import { withUpgradeHint } from './older-gateway.ts';
 
 const REQUEST_TIMEOUT = 408;
 const TOO_MANY_REQUESTS = 429;
-const NOT_CONNECTED = /^(ECONNREFUSED|UND_ERR_CONNECT_TIMEOUT)$/;
+const NOT_CONNECTED = /ECONNREFUSED|CONNECT_TIMEOUT|HANDSHAKE_FAILURE/;
+/** In TLS 1.3 these arrive after the request was written, but the server has not read it. */
+const CLIENT_CERTIFICATE_ALERT = /_ALERT_(.*CERTIFICATE|UNKNOWN_CA)/;
 
 export function errorFromAnswer(answer: Answer, endpoint: Endpoint, isWrite: boolean): KvError {
   const { status } = answer;
@@ -57,6 +59,11 @@ export function networkError(
     ? 'within the timeout of the call'
     : `(${cause.code ?? cause.message})`;
   const message = `no answer from ${url} ${reason}`;
+  if (CLIENT_CERTIFICATE_ALERT.test(cause.code ?? '')) {
+    const problem = { reason: 'client-certificate' };
+    const refusal = `${url} needs a client certificate that it trusts ${reason}`;
+    return new KvError('UNAUTHENTICATED', refusal, { problem, cause: thrown });
+  }
   if (isWrite && !isUnsent(thrown as SystemError))
     return new KvError('COMMIT_UNKNOWN', message, { cause: thrown });
   const code = hasTimedOut ? 'DEADLINE_EXCEEDED' : 'UNAVAILABLE';
@@ -76,7 +83,7 @@ function isUnsent(error: SystemError): boolean {
 }
 
 interface SystemError {
-  /** Set by the sockets, which know it. For `fetch` it has to be inferred. */
+  /** Set by the dispatcher's wire, which knows it. For `fetch` it has to be inferred. */
   readonly isUnsent?: boolean;
   readonly syscall?: string;
   readonly message: string;

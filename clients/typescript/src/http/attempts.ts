@@ -84,22 +84,15 @@ export class Attempts {
 
   /** An endpoint is avoided for a while after a failure, and longest after NOT_PRIMARY. */
   async #send({ endpoint, call, headers, limitMs, signal }: Attempt): Promise<Answer> {
+    // A deadline does not notice an abort that came before it.
+    signal?.throwIfAborted();
     const { method, body, isWrite, isStreamed, expectedCode } = call;
     const path = withStoreTimeout(call.path, limitMs);
     const startedAt = nowMs();
     const deadline = new Deadline(limitMs, signal);
     endpoint.inFlight++;
     try {
-      const isLongPoll = call.lane === 'long-poll';
-      const request = {
-        method,
-        baseUrl: endpoint.url,
-        path,
-        headers,
-        body,
-        isStreamed,
-        isLongPoll,
-      };
+      const request = { method, baseUrl: endpoint.url, path, headers, body, isStreamed };
       const answer = await this.#wire(request, deadline);
       if (answer.status >= 400 && !hasCode(answer, expectedCode))
         throw errorFromAnswer(answer, endpoint, isWrite);

@@ -93,7 +93,7 @@ function deletedBy({ details }: KvError): number {
 }
 
 function describeUnknown(lastMessage: string): string {
-  return `it may have been applied; at last: ${lastMessage}`;
+  return `the write may have been applied. The last attempt failed with: ${lastMessage}`;
 }
 
 /**

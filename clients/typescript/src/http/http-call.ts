@@ -28,6 +28,8 @@ export interface HttpCall {
   readonly retryWhenFull?: boolean;
   /** The caller reads the body of the answer, part by part. */
   readonly isStreamed?: boolean;
+  /** Whether a healthy gateway answers at once, so that a long silence means a dead connection. */
+  readonly isQuick?: boolean;
   /** Default: `ordinary`. A streamed answer leaves its lane when its head has arrived. */
   readonly lane?: LaneName;
 }

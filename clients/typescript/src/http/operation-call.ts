@@ -45,6 +45,10 @@ const READS_WITH_A_BODY: ReadonlySet<OperationName> = new Set([
   'Traverse',
 ]);
 
+/** These operations do a bounded amount of work, unless they are asked to wait or to count. */
+const QUICK_OPERATION =
+  /^(?:Get|Put|Delete|Patch|SetTtl|List|History|Transaction|SeriesAppend)$|^(?:Batch|Lease|Lock)/;
+
 /** The errors of leases and locks that are true whatever an earlier attempt did. */
 const FINAL_LEASE_CODES: Partial<Record<OperationName, readonly KvErrorCode[]>> = {
   LeaseKeepAlive: ['LEASE_NOT_FOUND'],
@@ -130,7 +134,9 @@ export function buildHttpCall<Name extends OperationName>(
   const finalCodes = FINAL_LEASE_CODES[name] ?? (takesIdempotencyKey ? REMEMBERED_CODES : []);
   const takesConsistency = hasConsistency && remainingFields['consistency'] === undefined;
   const lane = laneOf(name, request);
-  const traits = { isWrite, needsIdempotencyKey, finalCodes, lane, takesConsistency };
+  const mayWait = lane === 'long-poll' || lane === 'catch-up';
+  const isQuick = !mayWait && !remainingFields['count_only'] && QUICK_OPERATION.test(name);
+  const traits = { isWrite, needsIdempotencyKey, finalCodes, lane, takesConsistency, isQuick };
   if (hasJsonBody) {
     headers['content-type'] = 'application/json';
     return {

@@ -52,6 +52,8 @@ const RETRY = { pauseMsMin: 10, pauseMsMax: 500 };
  */
 const ATTEMPT_TIME_DIVISOR = 3;
 const ATTEMPT_MS_MIN = 500;
+/** An answer may take this many times the average latency before its connection is suspected. */
+const LATENCY_MARGIN = 4;
 /**
  * The assumed upload speed, by which the default timeout is extended for a large body. A slower
  * client must set its own timeout.
@@ -153,10 +155,24 @@ export class RetryingCall {
     if (unknownSince !== undefined)
       headers['kv-retry-age'] = String(Math.ceil(this.#triedAt - unknownSince));
     const leftMs = Math.max(Math.ceil(this.#endsAt - this.#triedAt), 1);
-    const limitMs = this.#retries && this.#hasOtherEndpoints ? shareForOneAttempt(leftMs) : leftMs;
     // Pass the endpoint of the failed attempt, so that another one is preferred.
     this.#endpoint = endpoints.pick(this.#endpoint);
+    const limitMs = this.#limitOfAttempt(this.#endpoint, leftMs);
     return attempts.make({ endpoint: this.#endpoint, call, headers, limitMs, signal });
+  }
+
+  /**
+   * With one endpoint, only the first attempt is cut short, in case its connection has been dropped
+   * without a reset. The next one gets all the time that is left, in case the store is just slow.
+   */
+  #limitOfAttempt({ lastAnswerAt, latencyMs }: Endpoint, leftMs: number): number {
+    if (!this.#retries) return leftMs;
+    const shareMs = Math.min(leftMs, Math.max(leftMs / ATTEMPT_TIME_DIVISOR, ATTEMPT_MS_MIN));
+    if (this.#hasOtherEndpoints) return shareMs;
+    const mayReuseConnection = this.#failed === undefined && lastAnswerAt !== 0;
+    const isQuick = this.#call.isQuick === true && uploadMs(this.#call) === 0;
+    const isSilenceUnusual = isQuick && latencyMs * LATENCY_MARGIN < shareMs;
+    return mayReuseConnection && isSilenceUnusual ? shareMs : leftMs;
   }
 
   /** An answer that cannot be parsed was sent or damaged by another server, such as a proxy. */
@@ -224,10 +240,6 @@ function withConsistency(call: HttpCall, consistency: Consistency | undefined): 
   if (consistency === undefined || call.takesConsistency !== true) return call;
   const separator = call.path.includes('?') ? '&' : '?';
   return { ...call, path: `${call.path}${separator}consistency=${consistency}` };
-}
-
-function shareForOneAttempt(leftMs: number): number {
-  return Math.min(leftMs, Math.max(leftMs / ATTEMPT_TIME_DIVISOR, ATTEMPT_MS_MIN));
 }
 
 /** The expected upload time, rounded down to whole seconds, so 0 for a small body. */

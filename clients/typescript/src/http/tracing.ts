@@ -19,7 +19,7 @@ export interface Tracing {
   readonly withoutSpans: InSpan;
   readonly outsideOfTrace: InSpan;
   wrapFetch(fetch: Fetch): Fetch;
-  /** The same for the sockets of Node.js. Without it, all requests go through `fetch`. */
+  /** The same for the dispatcher of Node.js. Without it, all requests go through `fetch`. */
   readonly wrapWire?: (wire: Wire) => Wire;
 }
 

@@ -1,4 +1,4 @@
-/** Carries one HTTP request. `fetch-wire.ts` and `sockets/` implement it, and give the same answers. */
+/** Carries one HTTP request. `fetch-wire.ts` and `dispatcher/` implement it, and give the same answers. */
 import type { Deadline } from './deadline.ts';
 import type { Answer } from './fetch.ts';
 
@@ -12,9 +12,7 @@ export interface WireRequest {
   readonly body?: string | Uint8Array | undefined;
   /** The caller reads the body of a successful answer, part by part. */
   readonly isStreamed?: boolean | undefined;
-  /** The request may hold its connection for long. */
-  readonly isLongPoll?: boolean;
 }
 
-/** Resolves with an answer of any status. Rejects if there is none, or when the deadline ends. */
+/** Resolves with an answer of any status. Rejects if there is none, and at once when the deadline ends. */
 export type Wire = (request: WireRequest, deadline: Deadline) => Promise<Answer>;
