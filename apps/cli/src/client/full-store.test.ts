@@ -34,5 +34,5 @@ test('a put fails at once with the cause, and not as if no server had answered',
 });
 
 test('with --timeout, a put waits for space', async () => {
-  expect(await errorOfPut('--timeout', '1m')).toMatchObject({ message: LATER.detail });
+  expect(await errorOfPut('--timeout', '1m')).toMatchObject({ code: LATER.code });
 });
