@@ -16,12 +16,12 @@ x-environment: &environment
   KVSTORE_METRICS_PORT: '2112'
   # Only the containers share this network, and its ports are published on 127.0.0.1.
   KVSTORE_ISOLATED_NETWORK: 'true'
-  # The entry point passes this on as allowed_hosts, an option that earlier versions refuse.
+  # The entry point passes this on as allowed_hosts, an option that 0.6.0 refuses.
   KV_ALLOWED_HOSTS: ${KVSTORE_ALLOWED_HOSTS-}
   # A healthy start prints only the URLs, which come from `init`.
   KVSTORE_QUIET_START: ${KVSTORE_QUIET_START-true}
 
-# The entry point passes this on only if it is set, because earlier versions refuse the option.
+# The entry point passes this on only if it is set.
 x-level-limit: &level-limit
   KV_COMPOSE_FEATURE_LEVEL_LIMIT: ${KVSTORE_FEATURE_LEVEL_LIMIT-}
 

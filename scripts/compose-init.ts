@@ -82,8 +82,6 @@ async function isListening(host: string, port: number): Promise<boolean> {
 
 function printUrls(): void {
   const { KVSTORE_ENDPOINTS, PUBLISHED_HTTP_PORT, PUBLISHED_GRPC_PORT } = process.env;
-  // A Compose file of an earlier version does not pass the ports.
-  if (PUBLISHED_HTTP_PORT === undefined) return;
   const scheme = KVSTORE_ENDPOINTS?.startsWith('https:') ? 'https' : 'http';
   const origin = `${scheme}://127.0.0.1:${PUBLISHED_HTTP_PORT}`;
   const lines = [

@@ -73,8 +73,6 @@ ${table(['reason', 'meaning'], reasons)}
 
 A [full store](resources.md#when-the-disk-is-full) refuses a write with \`UNAVAILABLE\` and the reason \`store-full\`.
 A refused restore has [its own codes](backup-rules.md#restoring-through-the-api) as reasons, such as \`NOT_EMPTY\`.
-Gateways up to 0.5.0 send no reason for most causes. The TypeScript and
-Python clients then derive \`mismatch\`, \`lease-full\`, \`lock-held\` and \`not-a-lock\` from the text.
 `;
 }
 

@@ -170,7 +170,7 @@ describe.each(['written', 'restored'])('queries of %s records', (origin) => {
     if (origin === 'written') return;
     run(put('after', ''), del('after'));
     for (const { store, machine } of [withHeads, withoutHeads])
-      markRestored(store, machine.revision, FEATURE_LEVEL);
+      markRestored(store, machine.revision);
     run(put('after', ''), del('after'));
     await flushAndRestart();
   }, TIMEOUT_MS);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { DEFINITIONS_LEVEL, FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually, IS_CI } from '@kvstore/testing';
-import { ClusterProcess, EACH_LAYOUT, type Layout, LAYOUTS } from '../support/cluster-process.ts';
+import { ClusterProcess, type Layout, LAYOUTS } from '../support/cluster-process.ts';
 import { runCli } from '../support/command-line.ts';
 import { NodeProcess } from '../support/node-process.ts';
 import { storedState } from '../support/stored/stored-state.ts';
@@ -37,7 +37,7 @@ const LATER_MS = 600_000;
 
 type Row = readonly [Release, Layout];
 
-const CLUSTERS = EACH_LAYOUT.flatMap(([layout]) =>
+const CLUSTERS = (Object.keys(LAYOUTS) as Layout[]).flatMap((layout) =>
   releasesWith(`killed-${layout}`).map((release): Row => [release, layout]),
 );
 const IN_CI: readonly Row[] = [

@@ -60,9 +60,9 @@ test(
 );
 
 test(
-  'seed 4: a member is killed after a synced write, and that record is damaged',
+  'seed 1: a member is killed after a synced write, and that record is damaged',
   async () => {
-    const { status, result } = await simulate('--last-group', '--seed', '4');
+    const { status, result } = await simulate('--last-group', '--seed', '1');
     expect(result.failure?.message).toBeUndefined();
     expect(status).toBe(0);
     // If this fails, the seed no longer reaches that moment: use `--last-group` to find a seed that

@@ -48,7 +48,7 @@ export function startArchiver(options: ArchiveOptions): ArchiveReport {
   const archiver = new Archiver({
     ...streams,
     keyring,
-    encrypts: () => encryption.encryptsArchive,
+    mayEncrypt: () => encryption.mayArchive,
     clock,
     timers,
     random,

@@ -56,7 +56,6 @@ export class ConsensusControl {
 
   /**
    * Returns the member's status. The request may also carry these fields:
-   *   - `featureLevel` reports the feature level that a gateway knows.
    *   - `init` is the permission from `kvstore init` to found the cluster.
    *   - `releasesBackupHold` gives up the log that no backup has archived.
    *
@@ -69,9 +68,8 @@ export class ConsensusControl {
    *   - `protection` reports whether a gateway requires credentials.
    */
   status(request: StatusRequest): ConsensusStatus {
-    const { sequencer, usage, onFeatureLevel, plainTraffic } = this.consensus;
-    const { timesOf, encryption, protection, flushTo, featureLevel, init } = request;
-    if (featureLevel !== undefined) onFeatureLevel?.(featureLevel);
+    const { sequencer, usage, plainTraffic } = this.consensus;
+    const { timesOf, encryption, protection, flushTo, init } = request;
     if (request.releasesBackupHold === true) sequencer?.releaseBackupHold();
     const status = this.consensus.status();
     if (init !== undefined)

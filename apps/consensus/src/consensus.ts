@@ -94,11 +94,6 @@ export class Consensus {
   ];
   /** Set once the archiver runs, which needs nats-servers. */
   archive: ArchiveReport | undefined;
-  /**
-   * Called with the cluster's feature level. This callback and `plainTraffic` are set only if the
-   * process has connections to other processes.
-   */
-  onFeatureLevel: ((level: number) => void) | undefined;
   /** Lists the traffic that this process sends over the network without encryption. */
   plainTraffic: (() => readonly string[]) | undefined;
   /**

@@ -1,6 +1,13 @@
 /** Tests when the log of a single voter begins to be encrypted. A responder stands in for its storage. */
 import { MemoryBus } from '@kvstore/bus';
-import { encodeControl, FrameCodec, FrameKind, SenderRole, Subjects } from '@kvstore/contract';
+import {
+  encodeControl,
+  FrameCodec,
+  FrameKind,
+  LEVEL_FLOOR,
+  SenderRole,
+  Subjects,
+} from '@kvstore/contract';
 import { FileMasterKey, RotatingKeyring } from '@kvstore/encryption';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { DataDirectory, type NodeContext } from '@kvstore/process';
@@ -74,14 +81,15 @@ async function restart(keyring: RotatingKeyring | undefined) {
   return { directory, log: running.stores.log, encryption: running.logEncryption };
 }
 
-function storageAt(featureLevel: number): { featureLevel: number } {
-  const status = { featureLevel };
+function storageAt(featureLevel: number) {
+  const status = { featureLevel, asked: 0 };
   const sender = { role: SenderRole.storage, name: node, incarnation: 1 };
   const frames = new FrameCodec({ ...identity, sender });
   const subject = new Subjects(identity.cluster, identity.group).control('storage', node, 'status');
-  bus.subscribe(subject, (message) =>
-    message.respond(frames.seal(FrameKind.controlReply, term(0), encodeControl(status))),
-  );
+  bus.subscribe(subject, (message) => {
+    status.asked++;
+    message.respond(frames.seal(FrameKind.controlReply, term(0), encodeControl(status)));
+  });
   return status;
 }
 
@@ -94,19 +102,20 @@ const polled = (what: string, condition: () => boolean): Promise<void> =>
 test('a new directory is encrypted at once, and its archive waits for the feature level', async () => {
   const { directory, log, encryption } = await restart(await newKeyring());
   expect([directory.isEncrypted, log.isEncrypting]).toEqual([true, true]);
-  expect(encryption.encryptsArchive).toBeUndefined();
-  storageAt(9);
-  await polled('the level is known', () => encryption.encryptsArchive === true);
+  expect(encryption.mayArchive).toBe(false);
+  storageAt(LEVEL_FLOOR);
+  await polled('the level is known', () => encryption.mayArchive);
 });
 
-test('an older directory stays plain text below level 9, and never returns to plain text once encrypted', async () => {
+test('an older directory stays plain text below the floor, and never returns to plain text once encrypted', async () => {
   await restart(undefined);
-  const storage = storageAt(8);
+  const storage = storageAt(LEVEL_FLOOR - 1);
   const { directory, log, encryption } = await restart(await newKeyring());
-  await polled('the level is known', () => encryption.encryptsArchive === false);
+  await polled('it has asked twice', () => storage.asked >= 2);
+  expect(encryption.mayArchive).toBe(false);
   expect([directory.isEncrypted, log.isEncrypting]).toEqual([false, false]);
-  storage.featureLevel = 9;
-  await polled('encryption begins', () => encryption.encryptsArchive === true);
+  storage.featureLevel = LEVEL_FLOOR;
+  await polled('encryption begins', () => encryption.mayArchive);
   expect([directory.isEncrypted, log.isEncrypting]).toEqual([true, true]);
   expect((await restart(await newKeyring())).log.isEncrypting).toBe(true);
 });

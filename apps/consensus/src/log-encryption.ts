@@ -7,18 +7,17 @@
  * Invariants
  *   1. The directory is marked as encrypted before its first encrypted byte. A process that finds
  *      the directory marked encrypts the log from its first append.
- *   2. An existing directory is encrypted only once the feature level reaches `ENCRYPTION_LEVEL`. A
+ *   2. An existing directory is encrypted only once the feature level reaches `LEVEL_FLOOR`. A
  *      new one is encrypted from its first entry, because writes may arrive before the level rises,
  *      and no older version has to open it. Its encryption waits until the master key is known to
  *      be the cluster's, but that check ends before the first append.
- *   3. Below `ENCRYPTION_LEVEL`, the archive is never encrypted, because other processes read it,
- *      and they may run a version that cannot decrypt it. Archiving pauses while the level is
- *      unknown, and while it would copy an encrypted log into plain text.
+ *   3. Below the floor, archiving pauses: other processes read the archive, and they may run a
+ *      version that cannot decrypt it.
  *   4. A reseal removes no entry that a backup service may still need, unless the operator allows
  *      it.
  *
  * Consensus does not decode commands, so it asks the storages for the feature level until
- * `ENCRYPTION_LEVEL` is reached.
+ * `LEVEL_FLOOR` is reached.
  */
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -27,6 +26,7 @@ import {
   tryRequestControl,
   ControlOperation,
   FrameCodec,
+  LEVEL_FLOOR,
   SenderRole,
   type StatusRequest,
   type StorageStatus,
@@ -39,8 +39,6 @@ import type { NodeContext } from '@kvstore/process';
 import type { Sequencer } from '@kvstore/sequencer';
 import { crash, DiskError, type Timer } from '@kvstore/std';
 
-/** The feature level from which every process of the cluster can read encrypted data. */
-const ENCRYPTION_LEVEL = 9;
 /** Stands for the feature level until a storage has reported one. Real levels start at 1. */
 const UNKNOWN_LEVEL = 0;
 const POLL_MS = 500;
@@ -113,13 +111,9 @@ export class LogEncryption implements EncryptableData {
     this.#timer?.cancel();
   }
 
-  /**
-   * Whether the archive must be encrypted. Undefined means that archiving must pause (invariant 3).
-   */
-  get encryptsArchive(): boolean | undefined {
-    if (this.#featureLevel >= ENCRYPTION_LEVEL) return true;
-    const mustPause = this.#featureLevel === UNKNOWN_LEVEL || this.#log.isEncrypting;
-    return mustPause ? undefined : false;
+  /** False while archiving must pause (invariant 3). */
+  get mayArchive(): boolean {
+    return this.#featureLevel >= LEVEL_FLOOR;
   }
 
   usage(): EncryptionUsage {
@@ -168,13 +162,10 @@ export class LogEncryption implements EncryptableData {
   async #resealStep(): Promise<string | undefined> {
     const sequencer = this.#sequencer;
     if (sequencer === undefined) return 'this node does not take part in a cluster';
-    if (this.#featureLevel === UNKNOWN_LEVEL) {
+    if (this.#featureLevel < LEVEL_FLOOR) {
       return this.#context.hasNats === true
         ? 'no storage answers; nats-servers need the permissions of this version'
         : 'no storage answers';
-    }
-    if (this.#featureLevel < ENCRYPTION_LEVEL) {
-      return `the cluster has feature level ${this.#featureLevel}: all of its processes must be running this version`;
     }
 
     this.archive?.wake();
@@ -232,7 +223,7 @@ export class LogEncryption implements EncryptableData {
           if (!isTransient && !this.#stopped) this.#context.onFatal(error);
         })
         .then(() => {
-          if (this.#featureLevel < ENCRYPTION_LEVEL && !this.#stopped) this.#pollFeatureLevel();
+          if (this.#featureLevel < LEVEL_FLOOR && !this.#stopped) this.#pollFeatureLevel();
         })
         .catch(crash);
     });
@@ -244,12 +235,9 @@ export class LogEncryption implements EncryptableData {
     const answers = await Promise.all(
       nodes.map((node) => this.#requestStatus<StorageStatus>(SenderRole.storage, node, {})),
     );
-    // A storage that answers without a level counts as the lowest level, 1.
-    const levels = answers.map((status) =>
-      status === undefined ? UNKNOWN_LEVEL : (status.featureLevel ?? 1),
-    );
+    const levels = answers.map((status) => status?.featureLevel ?? UNKNOWN_LEVEL);
     const level = Math.max(this.#featureLevel, ...levels);
-    if (level >= ENCRYPTION_LEVEL && !this.#stopped) await this.#startEncrypting();
+    if (level >= LEVEL_FLOOR && !this.#stopped) await this.#startEncrypting();
     this.#featureLevel = level;
   }
 

@@ -22,7 +22,6 @@ import {
   openMember,
   OtherStoreAlarm,
   peerNodes,
-  PlainLinks,
   plainNatsTraffic,
   type ClusterConnection,
   type ServiceStart,
@@ -54,7 +53,7 @@ export interface ConsensusOptions {
    * The connection to the other processes. `connection.lanes` are the raw buses. The option `lanes`
    * below is built on top of them.
    */
-  readonly connection: ClusterConnection & { readonly plainLinks?: PlainLinks };
+  readonly connection: ClusterConnection;
   /** The NATS connections. Absent if the processes are connected without nats-servers. */
   readonly nats?: NatsLanes | undefined;
   /** The data and control buses, which also reach the other services in this process. */
@@ -117,8 +116,6 @@ export class MemberConsensus {
       lanes,
     });
     const frames = connection.frames(member.incarnation);
-    // Tracks the peers whose direct links are unencrypted, because they run an older version.
-    const plainLinks = connection.plainLinks ?? (await PlainLinks.open(config.dataDir, node));
     // With NATS, open direct links to the other consensus processes for Raft's messages. Without
     // NATS, the lanes are direct connections already.
     const raftTransport =
@@ -132,7 +129,6 @@ export class MemberConsensus {
             localTag,
             tls: nats.tls,
             lanes,
-            plainLinks,
             frames,
             metrics,
             log,
@@ -142,12 +138,8 @@ export class MemberConsensus {
     const context = { ...member, ...localServices, lanes: raftTransport.lanes, hasNats };
     const consensus = await Consensus.open(context, sequencerConfig(config, memory), log);
     shutdown.add('log encryption', async () => consensus.close());
-    consensus.onFeatureLevel = (level) =>
-      void plainLinks.recordFeatureLevel(level).catch(context.onFatal);
-    consensus.plainTraffic = () => [
-      ...(hasNats ? plainNatsTraffic(config.natsUrl, nats.data).map(({ what }) => what) : []),
-      ...plainLinks.peers().map((peer) => `links with ${peer}, until it is upgraded`),
-    ];
+    consensus.plainTraffic = () =>
+      hasNats ? plainNatsTraffic(config.natsUrl, nats.data).map(({ what }) => what) : [];
     const control = new ConsensusControl(consensus, context, raftTransport.link);
     return new MemberConsensus(start, { connection, nats, lanes, context, control, frames });
   }

@@ -152,7 +152,7 @@ export async function openGateway(
     access,
     protection: isMainThread ? new ProtectionMonitor(protection, access, log) : undefined,
     audit,
-    workers: [region ?? new PeerlessRegion(client, isAlone), sinks?.worker].filter(
+    workers: [region ?? new PeerlessRegion(client), sinks?.worker].filter(
       (worker) => worker !== undefined,
     ),
     tls,

@@ -87,7 +87,5 @@ async function fetchEndpoints(
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }
-  return endpoints.size > 0
-    ? endpoints
-    : 'it reports no addresses: it is busy, standalone, or older than 0.2.0';
+  return endpoints.size > 0 ? endpoints : 'it reports no addresses: it is busy or standalone';
 }

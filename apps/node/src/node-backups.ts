@@ -47,7 +47,7 @@ export interface NodeBackupsOptions {
  * A node's trouble:
  *   - an object describes a problem.
  *   - 'none' means that there is no problem.
- *   - undefined means unknown: before the first check, and in answers from version 0.3.0.
+ *   - undefined means unknown, before the first check.
  */
 type TroubleState = DestinationTrouble | 'none' | undefined;
 

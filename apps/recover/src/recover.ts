@@ -15,7 +15,7 @@ import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { StartError, systemTimers } from '@kvstore/lifecycle';
 import { lastConfigurationOf, type LogStore } from '@kvstore/sequencer';
 import { acquireDirectoryLock } from '@kvstore/sqlite';
-import { StateMachine } from '@kvstore/state-machine';
+import { LEVEL_FLOOR, StateMachine } from '@kvstore/state-machine';
 import { composeCommand, isComposeMember, memberFlagRequiredError } from './compose-advice.ts';
 import { withCopiedStore } from './copied-store.ts';
 import { explainError } from './failure.ts';
@@ -30,7 +30,7 @@ import {
   findingsText,
   interruptedText,
 } from './report.ts';
-import { applyRemainingLog, skipLostRevisions } from './rest-of-log.ts';
+import { applyRemainingLog, raiseToFloor, skipLostRevisions } from './rest-of-log.ts';
 import { findSurvivor, lockedFolders, type Survivor } from './survivor.ts';
 
 /**
@@ -116,6 +116,7 @@ async function build(
         // them.
         const { featureLevel: levelBefore } = machine;
         if (!hasAllWrites) skipLostRevisions(store, machine);
+        else if (levelBefore < LEVEL_FLOOR) raiseToFloor(store, machine);
         const { applied: position } = store;
         return {
           survivor,

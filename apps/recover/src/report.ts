@@ -100,7 +100,7 @@ export function interruptedText(dataDir: string): string {
 
 function levelText({ featureLevel: { before, after } }: RecoveryFindings): string {
   if (after === before) return `stays ${after}, so the version that wrote the data still opens it`;
-  return `rises from ${before} to ${after}, which versions before 0.3.0 cannot open. Do not recover a copy that is meant for them`;
+  return `rises from ${before} to ${after}, so the version that wrote the data cannot open it. To return to that one, recover with it`;
 }
 
 function logText(findings: RecoveryFindings, replay: LogReplay | undefined): string {

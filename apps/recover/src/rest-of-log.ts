@@ -70,10 +70,19 @@ export async function applyRemainingLog(
  * write, and an old lease id must not match a new lease.
  */
 export function skipLostRevisions(store: LsmStore, machine: StateMachine): void {
-  const { term, chain } = store.applied;
   const firstNewRevision = revision(firstRevisionAfter(machine.revision));
   machine.skipLostEntries(firstNewRevision, idBaseAfter(machine.lastId, randomInt));
-  // `skipLostEntries` has advanced the applied index to that of the synthetic entry.
+  endSyntheticEntry(store, machine);
+}
+
+export function raiseToFloor(store: LsmStore, machine: StateMachine): void {
+  machine.raiseToFloor();
+  endSyntheticEntry(store, machine);
+}
+
+/** `machine` has advanced its applied index to that of the synthetic entry. */
+function endSyntheticEntry(store: LsmStore, machine: StateMachine): void {
+  const { term, chain } = store.applied;
   const index = machine.appliedIndex;
   const entryChain = nextChain(chain, index, term, OPENING_ENTRY_KIND, EMPTY_BODY);
   store.endEntry({ index, term, chain: entryChain }, EMPTY_BODY.length);

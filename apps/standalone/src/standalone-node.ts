@@ -53,7 +53,6 @@ const GROUP = 'g0';
 const GATEWAY = 'gateway-1';
 const READY_WAIT_MS = 10_000;
 const READY_POLL_MS = 2;
-const RAISE_LEVEL_TIMEOUT_MS = 5_000;
 const RESTART_DELAY_MS = 100;
 const RETRY_AFTER_MS = 2_000;
 
@@ -109,7 +108,6 @@ export async function startStandalone(
   const { server, client, health } = gateway;
   await gateway.startThreads();
   const sequencer = consensus.createSequencer();
-  const isNew = sequencer.log.recovered.last.index === 0;
   await consensus.establish(storage.replica.status().appliedIndex);
   await gateway.startClients();
   storage.start();
@@ -153,10 +151,6 @@ export async function startStandalone(
     await server.service.protection?.expectServing();
   };
   await Promise.race([untilServing(), warnIfNotReady(client, log)]);
-  // Raising the feature level prevents a rollback to an earlier version, so existing data keeps its
-  // level until a request needs a higher one. Two cases raise it now: a new store, which has
-  // nothing to roll back, and an encrypted store, which needs the new level at once.
-  if (isNew || start.keyring !== undefined) await client.raiseLevel(RAISE_LEVEL_TIMEOUT_MS);
   await backups?.begin();
   return addresses;
 }

@@ -47,8 +47,6 @@ export class StorageController {
     const diskFault = this.#storage.diskFault();
     const status: StorageStatus = {
       ...replicaStatus,
-      // Include the disk fault in `healthy`, because gateways of earlier versions read only that
-      // field.
       healthy: replicaStatus.healthy && diskFault === undefined,
       diskFault,
       host: hostname(),

@@ -77,7 +77,7 @@ beforeEach(async () => {
   await cluster.startAll();
   client = cluster.client();
   await eventually('the cluster serves', () => client.notReadyReason === undefined);
-  expect(await client.raiseLevel(10_000)).toBeUndefined();
+  expect(await client.untilHighestLevel(10_000)).toBeUndefined();
 });
 afterEach(async () => {
   await cluster.stopAll();

@@ -29,7 +29,7 @@ const revisions = (): readonly (number | undefined)[] =>
 test('every member continues from the new revision, also after a restart', async () => {
   const [client, other] = clients;
   await client.write(put('k', 'old'), WAIT_MS);
-  expect(await client.raiseLevel(WAIT_MS)).toBeUndefined();
+  expect(await client.untilHighestLevel(WAIT_MS)).toBeUndefined();
   const origin = { namespace: 'default', principal: '', idempotencyKey: undefined };
   const skip = { kind: 'skip-ahead', ...origin, revision: TO, idBase: 0 } as const;
   expect(await client.write(skip, WAIT_MS)).toMatchObject({

@@ -27,7 +27,6 @@ async function lanesOf(node: NodeId, behind: Lanes): Promise<Lanes> {
     name: node,
     secret,
     tls: undefined,
-    refusesPlain: () => true,
   };
   const listener = await LinkListener.open({ identity, host: HOST, port: 0 });
   listeners.push(listener);

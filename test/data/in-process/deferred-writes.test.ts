@@ -16,7 +16,7 @@ afterAll(async () => {
 test('deferred writes are applied once and in order, and a write of another key overtakes them', async () => {
   await cluster.startAll();
   const client = cluster.client();
-  expect(await client.raiseLevel(TIMEOUT_MS)).toBeUndefined();
+  expect(await client.untilHighestLevel(TIMEOUT_MS)).toBeUndefined();
   const write = async (request: WriteRequest): Promise<PutOutcome> => {
     const result = await client.write(request, TIMEOUT_MS);
     assert(!isFailure(result) && result.outcome.kind === 'put', JSON.stringify(result));

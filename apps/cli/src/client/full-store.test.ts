@@ -13,7 +13,7 @@ const FULL = {
   detail: 'the disk is full',
   retryable: true,
 };
-const LATER = { code: 'CONDITION_FAILED', detail: 'the second attempt' };
+const LATER = { code: 'CONDITION_FAILED', reason: 'mismatch', detail: 'the second attempt' };
 
 async function errorOfPut(...options: readonly string[]): Promise<unknown> {
   const answers = [FULL];

@@ -90,8 +90,7 @@ export class EtcdServer {
       streams: this.#streams,
     });
     serveEtcd(routes, etcd.clientUrls);
-    const whyNotReady = () =>
-      service.notReadyReason ?? regionGate.unhealthyReason() ?? firstRevision.notReadyReason;
+    const whyNotReady = () => service.notReadyReason ?? regionGate.unhealthyReason();
     const health = new HealthService([]);
     this.#grpc = new RpcServer({
       limits: grpcLimits,

@@ -182,32 +182,6 @@ test('a user with a prefix can find, count and traverse only within that prefix'
   }
 });
 
-test('during an upgrade, a prefix selects the same keys, and needs the permissions for the whole index', async () => {
-  const { featureLevel } = gateway.client;
-  const request = { name: 'mail', prefix: 'u/own/' };
-  Object.assign(gateway.client, { featureLevel: 17, upgradePending: ['node-2'] });
-  try {
-    expect(await as('admin').call('IndexQuery', request)).toMatchObject({
-      entries: [{ key: 'u/own/1' }],
-    });
-    await expect(as('part').call('IndexQuery', request)).rejects.toMatchObject(DENIED);
-  } finally {
-    Object.assign(gateway.client, { featureLevel, upgradePending: [] });
-  }
-});
-
-test('a gateway that has not learned the level yet needs only the permissions for the prefix', async () => {
-  const { featureLevel } = gateway.client;
-  const query = (prefix: string) => as('part').call('IndexQuery', { name: 'mail', prefix });
-  gateway.client.featureLevel = 1;
-  try {
-    expect(await query('u/own/')).toMatchObject({ entries: [{ key: 'u/own/1' }] });
-    await expect(query('u/')).rejects.toMatchObject(DENIED);
-  } finally {
-    gateway.client.featureLevel = featureLevel;
-  }
-});
-
 /** A cursor begins with its digest, the revision and the log time. */
 const CURSOR_HEAD_BYTES = 24;
 

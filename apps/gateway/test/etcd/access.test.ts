@@ -1,10 +1,9 @@
 /** Tokens, roles and limits at the etcd port. */
 import { once } from 'node:events';
 import { Definitions } from '@kvstore/cluster-client';
-import { ETCD_LEVEL, EtcdTokens } from '@kvstore/features/etcd/api';
+import { EtcdTokens } from '@kvstore/features/etcd/api';
 import { encodeQuotaLimits, quotaId } from '@kvstore/features/quotas/apply';
 import { encodeDocument, parseCredentials, type User } from '@kvstore/service';
-import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
 import { EtcdClient } from '../../test-support/etcd-client.ts';
 import { EtcdHarness } from '../../test-support/etcd-harness.ts';
@@ -119,13 +118,9 @@ test('a token stays valid while it is used, and expires an hour after its last u
   expect([40, 99, 158, 219, 220].map(isValidAfter)).toEqual([true, true, true, false, false]);
 });
 
-test('a token holds the password only while older gateways need it', async () => {
+test('a token does not hold the password', () => {
   const contentOf = (token: string) =>
     parseCredentials(new EtcdTokens(Buffer.alloc(32)).authorizationOf(token));
-  harness.client.featureLevel = ETCD_LEVEL;
-  const { token: old } = await login('ann');
-  harness.client.featureLevel = FEATURE_LEVEL;
-  expect(contentOf(old)).toEqual({ kind: 'password', username: 'ann', password });
   for (const token of [root, ann]) {
     expect(contentOf(token)).toMatchObject({ kind: 'login' });
     expect(JSON.stringify(contentOf(token))).not.toContain(password);

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ModernFakeTimers } from '@jest/fake-timers';
-import { ETCD_LEVEL, EtcdTokens } from '@kvstore/features/etcd/api';
+import { EtcdTokens } from '@kvstore/features/etcd/api';
 import { Shutdown } from '@kvstore/lifecycle';
 import {
   type Authenticator,
@@ -190,8 +190,6 @@ describe('a JWT', () => {
     expect(await contentOf('root')).toEqual({ ...session, username: 'root' });
     expect(await contentOf('bob')).toEqual({ ...session, username: 'bob', groups: [dev] });
     expect(await login('ann')).toMatchObject({ header });
-    port.harness.client.featureLevel = ETCD_LEVEL;
-    expect(await contentOf('bob')).toMatchObject({ password: 'pw' });
   });
 
   test('is valid at another gateway until its groups change, its user is deleted or its issuer stops', async () => {

@@ -1,4 +1,5 @@
 /** A standby builds the indexes that are ready at its source. */
+import { LEVEL_FLOOR } from '@kvstore/state-machine';
 import { pair, MemoryRegion, until } from './pair.test-support.ts';
 
 afterEach(() => MemoryRegion.closeAll());
@@ -62,29 +63,6 @@ test('a full copy keeps the order of creation, also on the way back to the forme
   expect(await primary.mirror('follow', { discard: true })).toMatchObject({ role: 'standby' });
   await primary.catchUp(standby);
   expect(await inOrder(primary)).toBe('labyz');
-});
-
-test('a standby warns if its feature level loses the order of creation, and names the remedy', async () => {
-  const primary = await MemoryRegion.start();
-  const standby = await MemoryRegion.start(primary);
-  standby.client.featureLevel = 30;
-  await primary.call('PUT', 'admin/indexes/created', { fields: ['create_revision'] });
-  for (const key of 'zab') await primary.call('PUT', `keys/${key}`, key);
-  await standby.mirror('follow');
-  await standby.catchUp(primary);
-  expect(await inOrder(standby)).toBe('abz');
-  const warning = /level 30, a full copy loses the order.*index created.*follow --discard/;
-  expect(await standby.mirror()).toMatchObject({
-    state: 'following',
-    detail: expect.stringMatching(warning),
-  });
-  await until(async () => warning.test(standby.harness.logged.join('')));
-
-  standby.client.featureLevel = primary.client.featureLevel;
-  await standby.mirror('follow', { discard: true });
-  await standby.catchUp(primary);
-  expect(await inOrder(standby)).toBe('zab');
-  expect(await standby.mirror()).not.toHaveProperty('detail');
 });
 
 /** The keys in the order of the index `created`. */
@@ -187,20 +165,12 @@ test('a standby that has the keys and no definitions yet is incomplete', async (
   expect(standby.harness.mirror?.follower.unusableReason).toMatch(/no complete copy/);
 });
 
-test('the primary warns of an index that stops an older standby, until the standby is upgraded', async () => {
+test('a standby below the floor is refused, and follows once it is upgraded', async () => {
   const east = await MemoryRegion.start();
   const west = await MemoryRegion.start(east);
-  west.client.featureLevel = 17;
+  west.client.featureLevel = LEVEL_FLOOR - 1;
   await west.mirror('follow');
-  await west.catchUp(east);
-  expect(await east.mirror()).not.toHaveProperty('detail');
-
-  const warning = expect.stringMatching(/stops copying.*level 17.*index mail/) as unknown;
-  expect(await east.call('PUT', 'admin/indexes/mail', { fields: ['nocase:/mail'] })).toMatchObject({
-    warning,
-  });
-  expect(await east.mirror()).toMatchObject({ detail: warning });
-  await west.shows('state', /failing/);
+  await west.shows('detail', /serves mirrors from level \d+ on: upgrade the mirror/);
 
   west.client.featureLevel = east.client.featureLevel;
   await east.call('PUT', 'keys/later', 'v');

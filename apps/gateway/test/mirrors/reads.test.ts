@@ -208,10 +208,7 @@ async function marksOf(region: MemoryRegion): Promise<readonly unknown[]> {
 test('a gateway without a peer refuses the default reads of a standby', async () => {
   const [east, west] = await pair();
   const read = { namespace: 'default', key: encodeUtf8('first'), atRevision: undefined };
-  const [primary, standby] = [
-    new PeerlessRegion(east.client, false),
-    new PeerlessRegion(west.client, false),
-  ];
+  const [primary, standby] = [new PeerlessRegion(east.client), new PeerlessRegion(west.client)];
   expect(await standby.get({ ...read, ...LINEARIZABLE }, 1_000)).toMatchObject({
     code: 'NOT_PRIMARY',
   });

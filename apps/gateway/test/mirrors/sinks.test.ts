@@ -1,4 +1,5 @@
 /** Tests the events that a sink's receiver gets around a planned switch. */
+import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { pair, MemoryRegion, until } from './pair.test-support.ts';
 import { Receiver } from './receiver.test-support.ts';
 
@@ -123,7 +124,7 @@ test('a standby that proves a rollback pauses the sinks once, and lowers lost_fr
 
   await east.call('POST', 'admin/sinks/out/resume', { resync: true });
   const { cluster, source } = await west.mirror();
-  const ahead = `mirror/page?source=${String(source)}&position=99.0.0.`;
+  const ahead = `mirror/page?source=${String(source)}&level=${FEATURE_LEVEL}&position=99.0.0.`;
   const ofStandby = `${ahead}&mirror=${String(cluster)}`;
   const ofEdge = `${ahead}&mirror=0123456789abc&only_namespace=default`;
   for (const path of [ofStandby, ofEdge]) {

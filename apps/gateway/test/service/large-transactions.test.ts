@@ -1,11 +1,7 @@
 /** Transactions whose values are uploaded, in combination with schemas, indexes, limits and old processes. */
 import 'reflect-metadata';
 import { KvClient } from '@kvstore/client';
-import {
-  TRANSACTION_UPLOADS_LEVEL,
-  FEATURE_LEVEL,
-  type NestedOperation,
-} from '@kvstore/state-machine';
+import { type NestedOperation } from '@kvstore/state-machine';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { nested, nestedPut } from '../../test-support/nested-writes.ts';
 
@@ -94,14 +90,4 @@ test.each<[string, () => readonly NestedOperation[], RegExp]>([
     detail: expect.stringMatching(detail),
   });
   expect(client.lastWrite).toBeUndefined();
-});
-
-test('a cluster with old processes names them', async () => {
-  [client.featureLevel, client.upgradePending] = [TRANSACTION_UPLOADS_LEVEL - 1, ['storage n2']];
-  const done = await transact(many(2, 200));
-  [client.featureLevel, client.upgradePending] = [FEATURE_LEVEL, []];
-  expect(done).toMatchObject({
-    code: 'VALUE_TOO_LARGE',
-    detail: expect.stringContaining('storage n2'),
-  });
 });

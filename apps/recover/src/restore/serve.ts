@@ -76,7 +76,6 @@ async function run(
       cluster: config.cluster,
       node,
       keyring,
-      levelLimit: config.featureLevelLimit,
       target,
       keys: destination.keys,
       request: { ...point, isProtected: isProtected(config) },

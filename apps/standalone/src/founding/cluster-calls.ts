@@ -107,7 +107,6 @@ export class ClusterCallListener {
         name: '',
         secret: randomBytes(SECRET_BYTES),
         tls: await openNatsTls(config, { log, shutdown }),
-        refusesPlain: () => true,
         hasNoStore: () => !this.hasStore,
       },
       host: this.endpoint.host,

@@ -8331,8 +8331,7 @@ type SeriesAppendResponse struct {
 	unknownFields protoimpl.UnknownFields
 
 	Revision uint64 `protobuf:"varint,1,opt,name=revision,proto3" json:"revision,omitempty"`
-	// True if `keep_others` was applied; unset if no sample had it. A gateway of version 0.2.0 ignores `keep_others` over
-	// gRPC.
+	// True if `keep_others` was applied; unset if no sample had it.
 	KeptOthers *bool `protobuf:"varint,2,opt,name=kept_others,json=keptOthers,proto3,oneof" json:"kept_others,omitempty"`
 	// A warning if a sample's time appears to be in seconds instead of milliseconds. The sample is still stored, with a
 	// date in 1970.
@@ -8679,8 +8678,7 @@ type SeriesGetResponse struct {
 	Revision uint64    `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
 	// The cursor to pass as `cursor` to fetch the next page. Unset on the last page.
 	NextCursor *string `protobuf:"bytes,3,opt,name=next_cursor,json=nextCursor,proto3,oneof" json:"next_cursor,omitempty"`
-	// True if the samples are ordered newest first; unset if oldest first. A gateway of version 0.2.0 ignores `reverse`
-	// over gRPC.
+	// True if the samples are ordered newest first; unset if oldest first.
 	Reversed *bool `protobuf:"varint,4,opt,name=reversed,proto3,oneof" json:"reversed,omitempty"`
 	// A warning if `from` or `to` appears to be in seconds. The number is still read as milliseconds.
 	Warning *string `protobuf:"bytes,5,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
@@ -14385,8 +14383,7 @@ type MemberStatus struct {
 	// "directory-missing", "directory-replaced", "directory-new" (it was started without its data), "stuck" (it answers,
 	// but makes no progress), or "slow" (its node is still applying one log entry).
 	Fault *string `protobuf:"bytes,9,opt,name=fault,proto3,oneof" json:"fault,omitempty"`
-	// The host name of the machine that runs the member's consensus service, as last reported to this gateway. Unset for
-	// versions before 0.4.0.
+	// The host name of the machine that runs the member's consensus service, as last reported to this gateway.
 	Host *string `protobuf:"bytes,10,opt,name=host,proto3,oneof" json:"host,omitempty"`
 }
 
@@ -16702,8 +16699,7 @@ type Backups struct {
 	Health *BackupHealth `protobuf:"bytes,9,opt,name=health,proto3,oneof" json:"health,omitempty"`
 	// Whether BackupVerifyAll is running.
 	VerifyingAll bool `protobuf:"varint,10,opt,name=verifying_all,json=verifyingAll,proto3" json:"verifying_all,omitempty"`
-	// The times that can be restored from this destination. Unset if the destination cannot be read now, or the backup
-	// service is older than 0.4.0.
+	// The times that can be restored from this destination. Unset if the destination cannot be read now.
 	Restorable *RestorableTimes `protobuf:"bytes,11,opt,name=restorable,proto3,oneof" json:"restorable,omitempty"`
 	// The state of the running dry run of a restore, or else of the last one.
 	RestorePreview *RestoreState `protobuf:"bytes,12,opt,name=restore_preview,json=restorePreview,proto3,oneof" json:"restore_preview,omitempty"`
@@ -19120,7 +19116,7 @@ type WhoAmIResponse struct {
 	Guest bool `protobuf:"varint,8,opt,name=guest,proto3" json:"guest,omitempty"`
 	// The reasons why a permission or a group mapping grants nothing to this caller.
 	Warnings []string `protobuf:"bytes,9,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	// The store's current time, by which keys expire. Absent before 0.4.0.
+	// The store's current time, by which keys expire.
 	Time *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=time,proto3,oneof" json:"time,omitempty"`
 }
 

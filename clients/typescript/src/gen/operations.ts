@@ -1180,10 +1180,7 @@ export interface SeriesAppendRequest {
 
 export interface SeriesAppendResponse {
   readonly revision?: number;
-  /**
-   * True if `keep_others` was applied; unset if no sample had it. A gateway of version 0.2.0 ignores `keep_others` over
-   * gRPC.
-   */
+  /** True if `keep_others` was applied; unset if no sample had it. */
   readonly kept_others?: boolean;
   /**
    * A warning if a sample's time appears to be in seconds instead of milliseconds. The sample is still stored, with a
@@ -1251,10 +1248,7 @@ export interface SeriesGetResponse {
   readonly revision?: number;
   /** The cursor to pass as `cursor` to fetch the next page. Unset on the last page. */
   readonly next_cursor?: string;
-  /**
-   * True if the samples are ordered newest first; unset if oldest first. A gateway of version 0.2.0 ignores `reverse`
-   * over gRPC.
-   */
+  /** True if the samples are ordered newest first; unset if oldest first. */
   readonly reversed?: boolean;
   /** A warning if `from` or `to` appears to be in seconds. The number is still read as milliseconds. */
   readonly warning?: string;
@@ -1995,10 +1989,7 @@ export interface MemberStatus {
    * but makes no progress), or "slow" (its node is still applying one log entry).
    */
   readonly fault?: string;
-  /**
-   * The host name of the machine that runs the member's consensus service, as last reported to this gateway. Unset for
-   * versions before 0.4.0.
-   */
+  /** The host name of the machine that runs the member's consensus service, as last reported to this gateway. */
   readonly host?: string;
 }
 
@@ -2605,10 +2596,7 @@ export interface Backups {
   readonly health?: BackupHealth;
   /** Whether BackupVerifyAll is running. */
   readonly verifying_all?: boolean;
-  /**
-   * The times that can be restored from this destination. Unset if the destination cannot be read now, or the backup
-   * service is older than 0.4.0.
-   */
+  /** The times that can be restored from this destination. Unset if the destination cannot be read now. */
   readonly restorable?: RestorableTimes;
   /** The state of the running dry run of a restore, or else of the last one. */
   readonly restore_preview?: RestoreState;
@@ -2801,7 +2789,7 @@ export interface WhoAmIResponse {
   readonly guest?: boolean;
   /** The reasons why a permission or a group mapping grants nothing to this caller. */
   readonly warnings?: readonly string[];
-  /** The store's current time, by which keys expire. Absent before 0.4.0. */
+  /** The store's current time, by which keys expire. */
   readonly time?: string;
 }
 

@@ -36,17 +36,11 @@ export interface DestinationRegistry {
   delete(place: string): Promise<void>;
 }
 
-export type RegistryClient = Pick<
-  ClusterClient,
-  'write' | 'query' | 'definitionKinds' | 'featureLevel' | 'upgradePending' | 'notReadyReason'
->;
+export type RegistryClient = Pick<ClusterClient, 'write' | 'query' | 'definitionKinds'>;
 
 /**
  * The definition kind of these records. The prefix `region-` keeps them from being copied to a
  * mirror.
- *
- * A new kind normally needs a new feature level. This kind does not, because older releases already
- * store definitions of any kind, and already respect the prefix.
  */
 const KIND = 'region-backups';
 const TIMEOUT_MS = 10_000;
@@ -56,7 +50,6 @@ export function clusterRegistry(client: RegistryClient, clusterId: string): Dest
   return {
     async list() {
       const found = await definitions.list(KIND, TIMEOUT_MS);
-      if (isFailure(found) && areDefinitionsUnsupported(client)) return [];
       return orThrow(found)
         .flatMap(({ body }) => decode(body) ?? [])
         .filter((each) => each.clusterId === clusterId);
@@ -69,18 +62,6 @@ export function clusterRegistry(client: RegistryClient, clusterId: string): Dest
       orThrow(await definitions.delete(idOf(place), undefined, TIMEOUT_MS));
     },
   };
-}
-
-/**
- * Whether the cluster is serving, but some of its processes (`upgradePending`) keep the feature
- * level too low for definitions. No destination can have been recorded then. This happens during an
- * upgrade from 0.1, and in a new cluster until each of its processes has started once.
- */
-function areDefinitionsUnsupported(client: RegistryClient): boolean {
-  const { definitionKinds, featureLevel, upgradePending, notReadyReason } = client;
-  // Without a definition's body, `requiredLevel` returns the lowest feature level that supports the kind.
-  const isLevelTooLow = featureLevel < definitionKinds.byName(KIND).requiredLevel(undefined);
-  return isLevelTooLow && upgradePending.length > 0 && notReadyReason === undefined;
 }
 
 function idOf(place: string): DefinitionId {

@@ -67,12 +67,7 @@ export async function readExpectedDestinations({
     // Only `list` returns backups, so this is the usual case, in which the registry has records.
     if (newest === undefined)
       return { known, inUse: known.find(({ place }) => place === report.target) };
-    const inUse = { clusterId, place: report.target, backup: newest.id };
-    // Version 0.3.0, whose report has no `ranges`, does not record its destination in the registry.
-    // So record it here, before that service is stopped for its upgrade.
-    const isOldService = report.ranges === undefined;
-    if (isOldService) await registry.set(inUse);
-    return { known, inUse };
+    return { known, inUse: { clusterId, place: report.target, backup: newest.id } };
   } catch (error) {
     if (error instanceof BackupError) return undefined;
     throw error;

@@ -1,6 +1,5 @@
 import type { ClusterClient } from '@kvstore/cluster-client';
-import { ETCD_PORT_NAMESPACE, failure } from '@kvstore/contract';
-import { DEFINITION_KINDS } from '@kvstore/features/apply';
+import { ETCD_PORT_NAMESPACE } from '@kvstore/contract';
 import {
   decodeQuota,
   encodeQuotaLimits,
@@ -46,7 +45,7 @@ beforeAll(async () => {
   await cluster.startAll();
   client = cluster.client();
   await eventually('the cluster serves', () => client.notReadyReason === undefined);
-  expect(await client.raiseLevel(10_000)).toBeUndefined();
+  expect(await client.untilHighestLevel(10_000)).toBeUndefined();
   const { signal } = stopping;
   const retrier = new Retrier({ clock: realClock, timers: realTimers, signal });
   target = new ClusterTarget({ client, clock: realClock, retrier });
@@ -149,21 +148,6 @@ test('an existing definition is kept, and a cluster that is held at an older fea
   expect((await target.definitions(QUOTA_KIND)).map(decodeQuota)).toMatchObject([
     { namespace: 'limited', limits: { keys: 1 } },
   ]);
-
-  const held = async () => failure('UNAVAILABLE', 'Upgrade node-2.');
-  const calls = { write: held, query: held, get: held };
-  const older = new ClusterTarget({
-    client: {
-      ...calls,
-      definitionKinds: DEFINITION_KINDS,
-      featureLevel: 7,
-      upgradePending: ['node-2'],
-    },
-    clock: realClock,
-    retrier: new Retrier({ clock: realClock, timers: realTimers, signal: stopping.signal }),
-  });
-  expect(await older.definitions(QUOTA_KIND)).toEqual([]);
-  expect(await older.addDefinition(definition(1))).toBe('Upgrade node-2.');
 });
 
 test('a quota refuses a single key, small or large', async () => {

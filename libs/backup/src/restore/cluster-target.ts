@@ -6,7 +6,7 @@
  * command is expected to have. `writeIf` resolves to undefined if the command's condition fails.
  *
  * Processes of an older version, or `feature_level_limit`, may hold the cluster at a feature level
- * that lacks a command. `#isHeldBelowLevel` checks that.
+ * that lacks a command.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Definitions, needsUpgrade } from '@kvstore/cluster-client';
@@ -16,7 +16,6 @@ import {
   type Chunks,
   type DefinitionId,
   type FoundDefinition,
-  KEPT_CREATION_LEVEL,
   type NamespaceCount,
   type NamespacesResult,
   type RangeResult,
@@ -77,12 +76,9 @@ export class ClusterTarget implements RestoreTarget {
     this.#definitions = new Definitions(client, RESTORE_ORIGIN.principal);
   }
 
-  get keepsCreation(): boolean {
-    return !this.#isHeldBelowLevel(KEPT_CREATION_LEVEL);
-  }
-
   get keepsTogether(): boolean {
-    return !this.#isHeldBelowLevel(RESTORED_TRANSACTIONS_LEVEL);
+    const { featureLevel, upgradePending } = this.#client;
+    return featureLevel >= RESTORED_TRANSACTIONS_LEVEL || !needsUpgrade(upgradePending);
   }
 
   async requirePrimary(): Promise<void> {
@@ -180,9 +176,6 @@ export class ClusterTarget implements RestoreTarget {
     return this.#retrier.run(async () => {
       const found = await this.#definitions.list(kind, TIMEOUT_MS);
       if (!isFailure(found)) return found;
-      // A cluster that is too old for this kind of definition has none.
-      const levelOfKind = this.#client.definitionKinds.byName(kind).requiredLevel(undefined);
-      if (this.#isHeldBelowLevel(levelOfKind)) return [];
       throw unavailableError(found);
     });
   }
@@ -234,8 +227,7 @@ export class ClusterTarget implements RestoreTarget {
       const result = await this.#definitions.set(id, body, 0, TIMEOUT_MS);
       if (!isFailure(result) || result.code === 'CONDITION_FAILED') return undefined;
       const isPermanent = result.code === 'QUOTA_EXCEEDED' || result.code === 'INVALID_ARGUMENT';
-      const kind = this.#client.definitionKinds.byName(id.kind);
-      if (isPermanent || this.#isHeldBelowLevel(kind.requiredLevel(body))) return result.detail;
+      if (isPermanent) return result.detail;
       throw unavailableError(result);
     });
   }
@@ -284,12 +276,6 @@ export class ClusterTarget implements RestoreTarget {
       if (isFailure(result)) throw unavailableError(result);
       return found.claim?.expiresAt ?? 0;
     });
-  }
-
-  /** Whether older processes keep the cluster below this feature level. */
-  #isHeldBelowLevel(level: number): boolean {
-    const { featureLevel, upgradePending } = this.#client;
-    return featureLevel < level && needsUpgrade(upgradePending);
   }
 
   /** Counts at a single revision. */

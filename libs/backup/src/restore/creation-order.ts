@@ -1,10 +1,9 @@
 /**
- * A restored key keeps its `create_revision`, so whatever orders by it keeps its order. Two things
- * can prevent that:
- *   - The feature level is too low.
- *   - Some keys are restored into a cluster in use, whose revision is below that of the backup. No
- *     key can be created at a future revision, and such a cluster cannot skip ahead, because that
- *     would drop its history.
+ * A restored key keeps its `create_revision`, so whatever orders by it keeps its order. That is not
+ * possible if some keys are restored into a cluster in use, whose revision is below that of the
+ * backup. No key can be created at a future revision, and such a cluster cannot skip ahead, because
+ * that would drop its history. Below level 32, the same goes for keys that a transaction restores.
+ *
  * The restore is then refused if an index of the cluster depends on the order. It warns of an index
  * that only the backup has.
  */
@@ -38,15 +37,12 @@ export async function orderedByCreation(
 }
 
 /** `affected` is the result of `orderedByCreation`. */
-export function lostOrderWarnings(
-  affected: readonly string[],
-  cause: keyof typeof CAUSES,
-): readonly string[] {
+export function lostOrderWarnings(affected: readonly string[]): readonly string[] {
   const [first] = affected;
   if (first === undefined) return [];
   const others = affected.length > 1 ? ` and ${affected.length - 1} more` : '';
   return [
-    `The order of creation was not kept, so ${first}${others} will list the restored keys by name. ${CAUSES[cause]}`,
+    `The order of creation was not kept, so ${first}${others} will list the restored keys by name. ${CAUSES.revision}`,
   ];
 }
 

@@ -43,7 +43,6 @@ export class MemoryCluster implements RestoreTarget {
   present = 0;
   idBase = 0;
   readonly hasResetMetadata = false;
-  readonly keepsCreation = true;
   readonly keepsTogether = true;
   access: Settings['access'] = { revision: 0, document: new Uint8Array(0) };
   retention = DEFAULT_RETENTION;

@@ -9,10 +9,8 @@ import { randomInt } from 'node:crypto';
 import type { RestoredSettings, RestoreRequest, RestoreState } from '@kvstore/contract';
 import {
   DEFAULT_RETENTION,
-  FEATURE_LEVEL,
   idBaseAfter,
-  KEPT_CREATION_LEVEL,
-  RESTORED_METADATA_LEVEL,
+  LEVEL_FLOOR,
   type StartedOver,
 } from '@kvstore/state-machine';
 import { type LogPosition, logTimeMs, type LogTimeMs, revision, type Revision } from '@kvstore/std';
@@ -23,7 +21,6 @@ import {
   ScratchStore,
   type ScratchStoreOptions,
 } from '../scratch/scratch-store.ts';
-import { lostOrderWarnings, orderedByCreation } from './creation-order.ts';
 import { firstRevisionAfter } from './first-revision.ts';
 import { findLastIssued } from './last-issued.ts';
 import { definitionsIn, pauseWarnings, planDefinitions } from './restore-definitions.ts';
@@ -38,8 +35,6 @@ export interface RestoreFilesOptions
   readonly request: Pick<RestoreRequest, 'time' | 'revision' | 'backup' | 'from' | 'isProtected'>;
   /** The store's folder must be empty or absent. */
   readonly store: ScratchStoreOptions & { readonly storage: NewStorage };
-  /** The option `feature_level_limit` of the new node. */
-  readonly levelLimit?: number | undefined;
 }
 
 export interface RestoredFiles extends StartedOver {
@@ -59,7 +54,7 @@ const EMPTY_CLUSTER_SETTINGS: Settings = {
 
 /** Rejects with `BackupError`. */
 export async function restoreFiles(options: RestoreFilesOptions): Promise<RestoredFiles> {
-  const { target, keys, request, progress, store, levelLimit = FEATURE_LEVEL } = options;
+  const { target, keys, request, progress, store } = options;
   // The new cluster does not exist yet, so it has no id and no backups of its own.
   const newCluster = { clusterId: '', isNew: true, prefersOwn: false };
   const source = await findSourceCluster({ target, keys, from: request.from, ...newCluster });
@@ -104,14 +99,7 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
     const logTime = logTimeMs(Math.floor(store.clock.wallMs()));
     const idBase = idBaseAfter(issued.lastId, randomInt);
     const { featureLevel } = scratch.machine;
-    // The level of the backup stays, unless an index would lose its order and no option holds it.
-    const losingOrder =
-      featureLevel < KEPT_CREATION_LEVEL
-        ? await orderedByCreation(definitionsIn(scratch), scratch.definitionKinds)
-        : [];
-    const raisesForOrder = losingOrder.length > 0 && levelLimit >= KEPT_CREATION_LEVEL;
-    const levelMin = raisesForOrder ? KEPT_CREATION_LEVEL : RESTORED_METADATA_LEVEL;
-    const counts = await scratch.startOver({ revision: newRevision, idBase, logTime, levelMin });
+    const counts = await scratch.startOver({ revision: newRevision, idBase, logTime });
     const time = new Date(rebuilt.logTime).toISOString();
     return {
       ...counts,
@@ -134,8 +122,7 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
         ...markWarnings(backupSettings, request),
         ...encryptionWarnings(backup, store.storage.keyring !== undefined),
         ...pausedDefinitionWarnings,
-        ...levelWarnings(featureLevel, levelMin),
-        ...(raisesForOrder ? [] : lostOrderWarnings(losingOrder, 'level')),
+        ...levelWarnings(featureLevel),
       ],
     };
   } finally {
@@ -154,15 +141,10 @@ function markWarnings(
   ];
 }
 
-function levelWarnings(levelOfBackup: number, levelMin: number): readonly string[] {
-  if (levelOfBackup >= levelMin) return [];
-  if (levelMin === KEPT_CREATION_LEVEL) {
-    return [
-      `The feature level has risen from ${levelOfBackup} to ${levelMin}, so that indexes with create_revision keep their order. Versions before 0.6.0 cannot open this store. To return to one of them, restore with KVSTORE_FEATURE_LEVEL_LIMIT=${levelOfBackup}.`,
-    ];
-  }
+function levelWarnings(levelOfBackup: number): readonly string[] {
+  if (levelOfBackup >= LEVEL_FLOOR) return [];
   return [
-    `The feature level has risen from ${levelOfBackup} to ${RESTORED_METADATA_LEVEL}, so versions before 0.4.0 cannot open this store. To return to one of them, restore with that version.`,
+    `The feature level has risen from ${levelOfBackup} to ${LEVEL_FLOOR}, so the version that made the backup cannot open this store. To return to it, restore with that version.`,
   ];
 }
 

@@ -84,7 +84,6 @@ async function expectAllowed(
   // The prefixes under which written keys get a new create revision.
   let unordered = cluster.keepsTogether ? [] : plan.transactionPrefixes;
   if (!options.keepsCreation) unordered = [comparison.prefix];
-  const isBehind = cluster.keepsCreation && !options.keepsCreation;
   const preview = previewOf(plan, comparison, options);
   for (const { definition, policy } of rules) {
     const losesOrder = unordered.some((prefix) =>
@@ -93,7 +92,7 @@ async function expectAllowed(
     if (losesOrder && plan.counts.writtenKeys > 0)
       throw orderRefusal(
         scratch.definitionKinds.describe(definition.id),
-        isBehind ? 'revision' : 'level',
+        options.keepsCreation ? 'level' : 'revision',
       );
     const obstacle = await policy.findObstacle?.(definition, preview);
     if (obstacle !== undefined) throw new BackupError('REFUSED', obstacle.cause, obstacle.remedy);

@@ -239,10 +239,8 @@ class RestoreRun {
         : await findLastIssued(source, backup, scratch.machine, signal);
     const skipsRevisions = this.#isFull || (await cluster.isNew());
     const current = await cluster.revision();
-    const {
-      startRevision = current,
-      keepsCreation = cluster.keepsCreation && (skipsRevisions || current >= revision),
-    } = progress.checkpoint;
+    const { startRevision = current, keepsCreation = skipsRevisions || current >= revision } =
+      progress.checkpoint;
     const plan = await planRestore({
       cluster,
       scratch,
@@ -279,9 +277,7 @@ class RestoreRun {
         scratch.definitionKinds,
         this.#range,
       );
-      this.#warnings.push(
-        ...lostOrderWarnings(ordered, cluster.keepsCreation ? 'revision' : 'level'),
-      );
+      this.#warnings.push(...lostOrderWarnings(ordered));
     }
     const restored = { history: source.id, revision };
     return { source: restored, plan, issuedBySource, skipsRevisions, startRevision, keepsCreation };

@@ -39,7 +39,6 @@ const CHECK_MS = 5_000;
 /**
  * A hold normally names the first entry that is not archived yet. That entry is unknown until the
  * backup target answers. After this time, `ensureHeld` requests a hold without naming an entry.
- * Such a hold is a last resort, because members of earlier releases then report a false gap.
  */
 const SLOW_START_MS = 20_000;
 

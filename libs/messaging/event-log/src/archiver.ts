@@ -72,12 +72,8 @@ export interface ArchiverOptions {
   /** Signs frames as this consensus process. */
   readonly frames: FrameCodec;
   readonly keyring?: Keyring | undefined;
-  /**
-   * Whether new messages are encrypted, if there is a keyring. An encrypted stream stays encrypted
-   * in any case. Returns undefined while that is not decided, for example because the cluster's
-   * feature level is not known yet. The archiver then waits.
-   */
-  readonly encrypts?: () => boolean | undefined;
+  /** With a keyring, the archiver waits while this returns false. */
+  readonly mayEncrypt?: () => boolean;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
@@ -225,8 +221,8 @@ export class Archiver {
       this.#phase = ArchiverPhase.idle;
       return WAIT_FOR_ENTRIES;
     }
-    const { keyring, encrypts } = this.#options;
-    if (keyring !== undefined && encrypts?.() === undefined) return this.#config.idlePauseMs;
+    const { keyring, mayEncrypt } = this.#options;
+    if (keyring !== undefined && mayEncrypt?.() === false) return this.#config.idlePauseMs;
     const tenure = this.#ensureTenure(state);
     if (state.epoch < tenure.requestedEpoch) {
       // The requested epoch has not begun yet. Request it again, because the leader may have
@@ -401,10 +397,8 @@ export class Archiver {
   // --- entries ------------------------------------------------------------------------------------
 
   async #append(tenure: Tenure, stream: OpenStream, state: ArchiveState): Promise<Pause> {
-    const { source, frames, keyring, encrypts } = this.#options;
-    // A stream that is encrypted stays encrypted, whatever `encrypts` returns.
-    const isEncrypted = stream.masterKey !== undefined || encrypts?.() === true;
-    const dataKey = isEncrypted ? keyring?.current() : undefined;
+    const { source, frames, keyring } = this.#options;
+    const dataKey = keyring?.current();
     const masterKey = dataKey?.wrapped.masterKey;
     const hasMessages = stream.sequence > 0;
     // The master key has changed, or encryption was turned on (invariant 6).

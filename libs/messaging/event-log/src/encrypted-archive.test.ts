@@ -24,9 +24,9 @@ const streamsOf = () => ({
 });
 
 /** A new leader with this keyring. */
-async function lead(keyring: Keyring, encrypts = (): boolean | undefined => true) {
+async function lead(keyring: Keyring) {
   const source = log.elect();
-  const running = await harness.archive(source, { keyring, encrypts });
+  const running = await harness.archive(source, { keyring });
   return { running, keys: new ArchiveKeys({ ...streamsOf(), source, keyring }) };
 }
 
@@ -55,14 +55,16 @@ async function reveals(from: number): Promise<boolean> {
 
 test('encryption begins a stream, readers continue across it, and a reseal deletes the plain one', async () => {
   const keyring = new MemoryKeyring('a');
-  let encrypts = false;
-  const { running, keys } = await lead(keyring, () => encrypts);
+  const plain = await harness.archive(log.elect());
   log.append(5);
-  await harness.level(running, log);
+  await harness.level(plain, log);
+  await plain.kill();
+  const source = log.elect();
+  const keys = new ArchiveKeys({ ...streamsOf(), source, keyring });
   expect(await keys.deleteStale()).toMatch(/has not moved on/);
   expect(keys.usage).toEqual({ plaintextBytes: expect.any(Number), bytesByMasterKey: {} });
 
-  encrypts = true;
+  const running = await harness.archive(source, { keyring });
   await eventually('the next epoch begins', () => log.epoch === 2);
   keyring.rotate();
   log.append(5);
@@ -75,7 +77,7 @@ test('encryption begins a stream, readers continue across it, and a reseal delet
   expect(await keys.deleteStale()).toBeUndefined();
   expect(keys.usage).toEqual({ plaintextBytes: 0, bytesByMasterKey: { a: expect.any(Number) } });
   expect(await reveals(0)).toBe(false);
-  expect(running.archiver.counters).toMatchObject({ losses: 0, epochsBegun: 2 });
+  expect(running.archiver.counters).toMatchObject({ losses: 0, epochsBegun: 1 });
 });
 
 test('a missing key is not a loss: the stream stays until the key is back', async () => {
@@ -87,7 +89,7 @@ test('a missing key is not a loss: the stream stays until the key is back', asyn
     const { chains, counters } = await read(keyring);
     expect(chains).toEqual([]);
     expect(counters).toMatchObject({ refused: 0, errors: new Map([['key', 1]]) });
-    const stuck = await harness.archive(log.elect(), { keyring, encrypts: () => true });
+    const stuck = await harness.archive(log.elect(), { keyring });
     const { errors } = stuck.archiver.counters;
     await eventually('it has tried several times', () => (errors.get('key') ?? 0) > 5);
     expect(stuck.events).toEqual([

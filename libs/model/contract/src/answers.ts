@@ -17,7 +17,6 @@ export interface MemberStatus {
   readonly raft_state: string | null;
   readonly match_index: number | null;
   readonly healthy: boolean;
-  /** Gateways before 0.4.0 leave out `fault` and `host`. */
   readonly fault?: MemberFault | null;
   readonly host?: string | null;
   readonly log: {
@@ -35,7 +34,7 @@ export interface MemberStatus {
     readonly keys: number;
     readonly bytes: number;
   } | null;
-  /** The address at which the member accepts links. Gateways before 0.2.0 leave it out. */
+  /** The address at which the member accepts links. */
   readonly address?: string | null;
 }
 
@@ -73,7 +72,7 @@ export interface ClusterStatus {
   /** Feature level of the state. Null while no storage answers. */
   readonly feature_level: number | null;
   readonly upgrade_pending: readonly string[];
-  /** Null unless the level is held. Earlier versions leave it out. */
+  /** Null unless the level is held. */
   readonly feature_level_limit?: number | null;
   /**
    * The readable history, or null while no storage reports it. `oldest` is the oldest readable
@@ -105,7 +104,7 @@ export interface MembersDocument {
     readonly leads_in_seconds: number | null;
     /** Why the member does not take over leadership, although its priority is higher than the leader's. */
     readonly held_back: HeldBack | null;
-    /** The address at which the member accepts links. Gateways before 0.2.0 leave it out. */
+    /** The address at which the member accepts links. */
     readonly address?: string | null;
   }[];
 }

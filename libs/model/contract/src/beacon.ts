@@ -34,9 +34,6 @@ import {
  */
 export const STORAGE_SILENT_MS = 6_500;
 
-/** Earlier versions refuse a beacon with `isDiskFull`. */
-export const FULL_DISK_BEACON_LEVEL = 27;
-
 const SPACE_BYTES = 4 + 8 + 8;
 
 export interface Beacon {

@@ -27,9 +27,6 @@ import {
 } from '@kvstore/std';
 import type { SumLimits, SumPoint } from '@kvstore/state-machine';
 
-/** Storages compare their data from this feature level on. */
-export const COMPARING_LEVEL = 5;
-
 /**
  * Asks for the checksum of the slice at `from`. The sum covers the revisions from `oldest` to
  * `revision` (`SumPoint`). `pairs` and `bytes` limit the slice's size (`SumLimits`).

@@ -1,6 +1,6 @@
 /**
  * The control-plane messages about encryption at rest. An `EncryptionRequest` travels as part of a
- * status request, and processes of earlier versions ignore that part.
+ * status request.
  */
 
 /**
@@ -9,7 +9,6 @@
  *
  *   1. `check` is like `status`, but needs the permission to reseal.
  *   2. `discard-unarchived` is optional, and allows the removal of log entries that no backup has.
- *      Version 0.3.0 treats it as `status`.
  *   3. `reseal` starts the work, and returns at once.
  *   4. `cancel` ends the work of the storages. Version 0.6.0 treats it as `status`.
  */
@@ -33,7 +32,7 @@ export interface EncryptionState {
   readonly plainLeftovers: readonly string[];
   /**
    * Files with a cluster secret in the process's data directory. Only a consensus process reports
-   * them, from 0.3.0 on.
+   * them.
    */
   readonly plainSecrets?: readonly string[];
   readonly isResealing: boolean;

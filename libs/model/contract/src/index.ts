@@ -46,13 +46,7 @@ export {
   isRegistrationBatch,
 } from './batch.ts';
 export type { BatchHeader, EntryBody, EntryHeader } from './batch.ts';
-export {
-  decodeBeacon,
-  encodeBeacon,
-  type BeaconSpace,
-  FULL_DISK_BEACON_LEVEL,
-  STORAGE_SILENT_MS,
-} from './beacon.ts';
+export { decodeBeacon, encodeBeacon, type BeaconSpace, STORAGE_SILENT_MS } from './beacon.ts';
 export type { Beacon } from './beacon.ts';
 export { BusError } from './bus.ts';
 export type {
@@ -65,7 +59,6 @@ export type {
   StorageLanes,
 } from './bus.ts';
 export {
-  COMPARING_LEVEL,
   decodeCompareReply,
   decodeCompareRequest,
   encodeCompareReply,
@@ -225,7 +218,7 @@ export {
 } from './snapshot.ts';
 export type { SnapshotReply, SnapshotRequest } from './snapshot.ts';
 export { ETCD_PORT_NAMESPACE, isUnusedStore } from './etcd-port.ts';
-export { FEATURE_LEVEL } from './status.ts';
+export { FEATURE_LEVEL, LEVEL_FLOOR } from './status.ts';
 export type {
   ClusterTime,
   ConsensusStatus,
@@ -262,4 +255,9 @@ export type {
 } from './usage.ts';
 export type { EncryptionRequest, EncryptionState } from './encryption.ts';
 export { BACKUP_ID } from './backups.ts';
-export { checkStop, findOwnFaultWarning, type StopVerdict } from './stop-check.ts';
+export {
+  checkStop,
+  findOwnFaultWarning,
+  rollingUpgradeObstacle,
+  type StopVerdict,
+} from './stop-check.ts';

@@ -19,7 +19,7 @@ export function isDirectoryFault(fault: string | null | undefined): fault is Dir
 
 interface PartHealth {
   readonly healthy?: boolean | undefined;
-  /** Gateways before 0.4.0 omit this field, and later ones may know more codes. */
+  /** A later gateway may know more codes. */
   readonly fault?: string | null | undefined;
 }
 

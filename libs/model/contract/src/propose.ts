@@ -6,8 +6,7 @@
  *   reply    u8 kind · the fields of that kind
  *
  * `home` is the storage that sends the batch's outcomes to `gateway`. Both are used only for
- * routing, and never enter the log. Nor does the write class. Leaders up to 0.5.0 drop a proposal
- * that has one, so a gateway sends it only to a leader whose status has `space`.
+ * routing, and never enter the log. Nor does the write class.
  */
 import {
   assertNever,
@@ -87,10 +86,7 @@ export const RefusalReason = {
   diskFull: 2,
   /** The batch is malformed or exceeds the size limits. */
   malformed: 3,
-  /**
-   * Too many members have lost their data directories. Gateways before 0.4.0 drop this answer, and
-   * their writes time out.
-   */
+  /** Too many members have lost their data directories. */
   directoryLost: 4,
 } as const;
 export type RefusalReason = (typeof RefusalReason)[keyof typeof RefusalReason];

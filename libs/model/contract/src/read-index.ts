@@ -27,7 +27,6 @@ export type ReadIndexReply =
 const EMPTY = new Uint8Array(0);
 const BUSY = Uint8Array.of(1);
 
-/** Releases up to 0.2.0 send an empty body, and ignore the body that they receive. */
 export function encodeReadIndexRequest({ isBusy }: ReadIndexRequest): Uint8Array {
   return isBusy ? BUSY : EMPTY;
 }

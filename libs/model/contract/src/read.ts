@@ -80,10 +80,7 @@ export const ReadStatus = {
   behind: 2,
   /** Too many reads are waiting here. */
   overloaded: 3,
-  /**
-   * The query threw an unexpected error. A gateway of version 0.3.0 or older cannot decode this
-   * status, and asks another storage.
-   */
+  /** The query threw an unexpected error. */
   failed: 4,
 } as const;
 export type ReadStatus = (typeof ReadStatus)[keyof typeof ReadStatus];

@@ -23,7 +23,7 @@ import type {
 } from './usage.ts';
 
 /** The highest feature level that this build supports. */
-export { FEATURE_LEVEL } from '@kvstore/state-machine';
+export { FEATURE_LEVEL, LEVEL_FLOOR } from '@kvstore/state-machine';
 
 /**
  * A gateway's report of the session in which it writes. `knows` is the highest feature level that
@@ -81,8 +81,6 @@ export interface StatusRequest {
   readonly encryption?: EncryptionRequest;
   /** The requesting gateway's protection. If set, the answer includes `protections`. */
   readonly protection?: Protection;
-  /** The state's feature level, as far as the requesting gateway knows. */
-  readonly featureLevel?: number;
   /** The requesting gateway's session and supported feature level. Set once the gateway has a session. */
   readonly gateway?: GatewayClaim | undefined;
   /**
@@ -259,7 +257,7 @@ export interface StorageStatus {
 export interface ProcessWarning {
   readonly topic: 'master-key' | 'names' | 'nats-servers' | 'secrets' | 'tls';
   readonly text: string;
-  /** Whether a file that the next start needs is unusable. Versions before 0.5.0 do not set it. */
+  /** Whether a file that the next start needs is unusable. */
   readonly blocksRestart?: boolean;
 }
 

@@ -1,13 +1,12 @@
 /**
- * Decides whether a node may be stopped now. The decision needs only the list of members and the
- * status, so a client can decide by itself if its gateway is too old.
+ * Decides whether a node may be stopped now.
  *
  * Invariant: a voter may be stopped only if the other voters that are fit form a majority. A voter
  * is fit if its consensus and storage are healthy, and both have reached the entry at which the
  * leader's log ended when the check began. Its disk must not be full either.
  */
 import { faultLineOf, isDirectoryFault, type MemberHealth } from './member-faults.ts';
-import type { ProcessWarning } from './status.ts';
+import { LEVEL_FLOOR, type ProcessWarning } from './status.ts';
 
 export interface StopVerdict {
   readonly can_stop: boolean;
@@ -37,7 +36,7 @@ type Report = MemberHealth & {
 
 /** The fields of `StatusResponse` that the check reads. */
 interface Status {
-  /** The warnings of the node that is to be stopped. An old gateway does not report them. */
+  /** The warnings of the node that is to be stopped. */
   readonly ownWarnings?: readonly ProcessWarning[];
   readonly capacity?: readonly {
     readonly node?: string;
@@ -86,6 +85,18 @@ export async function checkStop(
     latestStatus = await status();
   }
   return decideVerdict(node, list, latestStatus, targetIndex);
+}
+
+/**
+ * Why the store with this status cannot be upgraded while it runs. Its own gateways do not know
+ * this version's floor, so whoever upgrades it has to check.
+ */
+export function rollingUpgradeObstacle(status: { readonly feature_level?: Maybe<number> }) {
+  // The first release reports no level.
+  const { feature_level: level = 1 } = status;
+  if (level === null) return 'No storage has reported the feature level of the store.';
+  if (level >= LEVEL_FLOOR) return undefined;
+  return `The store has feature level ${level}, and a rolling upgrade needs ${LEVEL_FLOOR}, that of the previous release. Stop the whole store, upgrade every process, and start it without feature_level_limit.`;
 }
 
 /** Returns the verdict's warning that `node` itself is unfit, if there is one. */

@@ -1,6 +1,6 @@
 /**
  * The measurements that a node's services send with their status: for traces, statistics of the
- * past minute, and capacity. Older versions neither request nor report them.
+ * past minute, and capacity.
  */
 
 /** How long the leader took to commit a log entry. */
@@ -45,12 +45,12 @@ export interface StorageUsage {
   readonly reads: number;
   /** Absent if there were no block lookups. */
   readonly cacheHitPercent: number | undefined;
-  /** Block cache misses. Absent in older versions. */
+  /** Block cache misses. */
   readonly cacheMisses?: number;
-  /** Misses of the cache of indexes and filters. Absent in version 0.5.0 and older. */
+  /** Misses of the cache of indexes and filters. */
   readonly indexCacheMisses?: number;
   readonly compactions: number;
-  /** CPU time of the storage's thread, as a percentage of the minute. Absent in version 0.3.0 and older. */
+  /** CPU time of the storage's thread, as a percentage of the minute. */
   readonly threadCpuPercent?: number;
   readonly minutes?: Minutes<Pick<StorageUsage, 'reads' | 'writes'>>;
 }
@@ -69,9 +69,9 @@ export interface StorageMemory {
   readonly cacheSizedBy: 'option' | 'limit' | 'default';
   readonly cacheLimitBytes: number;
   readonly cacheBytes: number;
-  /** The size of the index cache, and of the indexes and filters in use. Absent in version 0.5.0 and older. */
+  /** The size of the index cache, and of the indexes and filters in use. */
   readonly indexCache?: { readonly limitBytes: number; readonly neededBytes: number };
-  /** The gateway threads in use, and how many `auto` would choose. Absent in version 0.3.0 and older. */
+  /** The gateway threads in use, and how many `auto` would choose. */
   readonly gatewayThreads?: { readonly used: number; readonly auto: number };
 }
 

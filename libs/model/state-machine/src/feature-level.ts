@@ -46,19 +46,17 @@
  */
 export const FEATURE_LEVEL = 32;
 
-/** The lowest level at which an operator can hold a store (`feature_level_limit`): that of 0.4.0. */
-export const LEVEL_LIMIT_MIN = 26;
+/**
+ * The level of the previous release. No gateway or backup service serves below it, so only apply
+ * knows lower levels (ADR 54).
+ */
+export const LEVEL_FLOOR = 31;
 
 /**
- * What a user gains from each level above `LEVEL_LIMIT_MIN`. The status of a held store lists
- * these. The build fails until a new level has its line.
+ * What a user gains from each level above `LEVEL_FLOOR`. The status of a held store lists these.
+ * The build fails until a new level has its line.
  */
 export const LEVEL_FEATURES = {
-  27: 'scans that skip removed keys',
-  28: 'faster access to the metadata of large values',
-  29: 'indexes with create_revision',
-  30: 'quotas for each folder',
-  31: 'restores and mirrors that keep create_revision',
   32: 'counters that are JSON, index builds that pause on a full disk, and restored jobs that keep their versions',
 } satisfies Record<number, string> & Record<typeof FEATURE_LEVEL, string>;
 

@@ -1,8 +1,8 @@
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { encodeUtf8, logTimeMs, revision } from '@kvstore/std';
 import { change } from './features/definitions.test-support.ts';
-import { FEATURE_LEVEL, RESTORED_METADATA_LEVEL } from './feature-level.ts';
-import { ID_BASE_LEVEL, ID_BASE_MAX, idBaseAfter } from './ids.ts';
+import { FEATURE_LEVEL, LEVEL_FLOOR } from './feature-level.ts';
+import { ID_BASE_MAX, idBaseAfter } from './ids.ts';
 import { LOG_TIME_MAX } from './expiry/log-time.ts';
 import { put, TestMachine, write } from './machine.test-support.ts';
 import { RejectCode } from './outcomes/outcome.ts';
@@ -42,12 +42,12 @@ function issueIds(store: TestMachine): readonly number[] {
 test.each<[string, number, (store: TestMachine, idBase: number) => unknown]>([
   [
     'a recovery',
-    ID_BASE_LEVEL,
+    LEVEL_FLOOR,
     (store, idBase) => store.machine.skipLostEntries(revision(FAR), idBase),
   ],
   [
     'a restore from files',
-    RESTORED_METADATA_LEVEL,
+    LEVEL_FLOOR,
     ({ store }, idBase) => [
       ...startOver(store, APPLY_FEATURES, {
         revision: revision(FAR),

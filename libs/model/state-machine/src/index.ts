@@ -71,7 +71,7 @@ export {
   LEASE_IMPORT_LEVEL,
   KEPT_CREATION_LEVEL,
   LEVEL_FEATURES,
-  LEVEL_LIMIT_MIN,
+  LEVEL_FLOOR,
   LIVE_SCANS_LEVEL,
   NESTED_TRANSACTIONS_LEVEL,
   PATCH_LEVEL,
@@ -253,7 +253,6 @@ export type {
   NamespacesQuery,
   NamespacesResult,
 } from './queries/namespaces.ts';
-export { levelOfQuery } from './queries/query-level.ts';
 export {
   decodeQuery,
   decodeResult,

@@ -49,9 +49,9 @@ import { DefinitionKinds } from './features/definition-kinds.ts';
 import { Expirer } from './expiry/expirer.ts';
 import { ExpiryIndex } from './expiry/expiry-index.ts';
 import { ExpiryTable } from './expiry/expiry-keys.ts';
-import { FEATURE_LEVEL } from './feature-level.ts';
+import { FEATURE_LEVEL, LEVEL_FLOOR } from './feature-level.ts';
 import { IdempotencyTable } from './sessions/idempotency-table.ts';
-import { ID_BASE_LEVEL, IDS_PER_ENTRY } from './ids.ts';
+import { IDS_PER_ENTRY } from './ids.ts';
 import { Keyspace, type ReadResult } from './keys/keyspace.ts';
 import { LeaseTable } from './leases/lease-table.ts';
 import { type OpenFeatures, openFeatures } from './features/open-features.ts';
@@ -388,16 +388,21 @@ export class StateMachine {
    * like an applied entry.
    *
    * The revision jumps to `first`, and earlier revisions become unreadable. The ids of sessions,
-   * leases and uploads continue above `idBase`. The feature level stays, so the version that wrote
-   * the data still opens it. Only a level that has no id base rises, to `ID_BASE_LEVEL`.
+   * leases and uploads continue above `idBase`. It includes `raiseToFloor`.
    */
   skipLostEntries(first: Revision, idBase: number): void {
-    const state = this.#state;
-    state.appliedIndex = logIndex(state.appliedIndex + 1);
-    this.#raiseLevel({ kind: 'raise-level', level: ID_BASE_LEVEL, sessions: 'any' });
+    this.raiseToFloor();
     this.#keyspace.skipIdsTo(idBase);
     this.#keyspace.retention.jumpToRevision(first);
     this.#keyspace.features.startedOver('recovery');
+    this.#state.save(this.#store);
+  }
+
+  /** For a store that no other process works on. The call takes one log index. */
+  raiseToFloor(): void {
+    const state = this.#state;
+    state.appliedIndex = logIndex(state.appliedIndex + 1);
+    this.#raiseLevel({ kind: 'raise-level', level: LEVEL_FLOOR, sessions: 'any' });
     state.save(this.#store);
   }
 

@@ -12,8 +12,9 @@ import {
   SenderRole,
   type WorkReport,
 } from '@kvstore/contract';
+import { LEVEL_FLOOR } from '@kvstore/state-machine';
 import { BackupClient, type BackupClientOptions } from './backup-client.ts';
-import { type FeatureLevelTracker, NO_LEVEL_NEEDED } from './features.ts';
+import type { FeatureLevelTracker } from './features.ts';
 import { InitClient } from './init-client.ts';
 import type { InitResult, KvAdmin, NodeStatus } from './kv-cluster.ts';
 import { MemberClient, type MemberClientOptions } from './member-client.ts';
@@ -21,8 +22,6 @@ import type { Routing } from './routing.ts';
 import type { StatusRequests } from './status-requests.ts';
 import type { Writer } from './writer.ts';
 
-/** The feature level that resealing (encrypting the stored data again) requires. */
-const ENCRYPTION_LEVEL = 9;
 const REPORT_TIMEOUT_MS = 1_000;
 
 interface ClusterAdminOptions extends MemberClientOptions, BackupClientOptions {
@@ -51,10 +50,10 @@ export class ClusterAdmin implements KvAdmin {
   }
 
   async status(timeoutMs: number): Promise<readonly NodeStatus[]> {
-    const { statuses, isAlone, featureLevels, routing } = this.#options;
+    const { statuses, featureLevels, routing } = this.#options;
     const nodes = await statuses.ofMembers(timeoutMs);
     // The replies also show which feature levels the other processes support.
-    if (!isAlone) featureLevels.updateView(nodes);
+    featureLevels.updateView(nodes);
     const leader = nodes.find(({ node }) => node === routing.leader);
     // The leader is unknown or silent. The followers of an idle cluster may not have noticed, so
     // wake them to elect another (ADR 18).
@@ -67,11 +66,10 @@ export class ClusterAdmin implements KvAdmin {
     timeoutMs: number,
   ): Promise<readonly NodeStatus[] | Failure> {
     const { featureLevels, statuses } = this.#options;
-    // Only 'reseal', which starts rewriting the data, needs a feature level.
-    const level = request === 'reseal' ? ENCRYPTION_LEVEL : NO_LEVEL_NEEDED;
-    return featureLevels.sendOnceReached(level, timeoutMs, () =>
-      statuses.ofMembers(timeoutMs, { encryption: request }),
-    );
+    const ask = () => statuses.ofMembers(timeoutMs, { encryption: request });
+    return request === 'reseal'
+      ? featureLevels.sendOnceReached(LEVEL_FLOOR, timeoutMs, ask)
+      : ask();
   }
 
   /** Tells the storages what this process does without a client. A lost report is not repeated. */
@@ -96,10 +94,9 @@ export class ClusterAdmin implements KvAdmin {
     protection: Protection,
     timeoutMs: number,
   ): Promise<readonly ReportedProtection[]> {
-    const { featureLevels, routing, statuses } = this.#options;
-    const request = { protection, featureLevel: featureLevels.level };
+    const { routing, statuses } = this.#options;
     const replies = routing.members.map((node) =>
-      statuses.ofProcess<ConsensusStatus>(SenderRole.consensus, node, request, timeoutMs),
+      statuses.ofProcess<ConsensusStatus>(SenderRole.consensus, node, { protection }, timeoutMs),
     );
     return (await Promise.all(replies)).flatMap((status) => status?.protections ?? []);
   }

@@ -5,9 +5,8 @@
  * The client also:
  *   - serves watches, through a `WatchHub`
  *   - offers administration, as `admin`
- *   - raises the cluster's feature level, and holds back each request until the level that it needs
- *     is reached. A single node may put off the raise until a request needs it, and its queries
- *     never wait for a level.
+ *   - raises the cluster's feature level, and holds back each request until the floor and the level
+ *     that it needs are reached. Only `admin` and the reads of the access rules work below the floor.
  *   - tracks log time and the work limit, if the options ask for that
  */
 import {
@@ -25,12 +24,11 @@ import {
   type DefinitionKinds,
   EXEMPT,
   type ChangePosition,
+  LEVEL_FLOOR,
   requiredLevelOf,
-  levelOfQuery,
   type Query,
   RejectCode,
   tagBytesOf,
-  WORK_LIMIT_LEVEL,
   type WriteRequest,
 } from '@kvstore/state-machine';
 import type { Clock, LogIndex, NodeId, Random, Timers } from '@kvstore/std';
@@ -50,9 +48,8 @@ import {
   type RevisionWaits,
   type WriteResult,
 } from './kv-cluster.ts';
-import { FeatureLevelTracker, NO_LEVEL_NEEDED } from './features.ts';
+import { FeatureLevelTracker } from './features.ts';
 import type { PreferredHome } from './home-choice.ts';
-import { lastStamp } from './last-stamp.ts';
 import { LogClock } from './log-clock.ts';
 import { Reader } from './reader.ts';
 import { Routing } from './routing.ts';
@@ -193,6 +190,7 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
       onOtherStore: options.onOtherStore,
       onNewCluster: () => {
         this.#writer.onNewCluster();
+        this.#featureLevels.forget();
         options.onNewCluster?.();
       },
       onStoragesChanged: () => this.#workLimitTracker?.recheck(),
@@ -208,7 +206,6 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
         const request = { clock: { name: gateway, wallMs } };
         return leader && this.#statuses.ofProcess(SenderRole.consensus, leader, request, timeoutMs);
       },
-      readLastTimestamp: (timeoutMs) => lastStamp(this, timeoutMs),
       clock,
       timers,
       onFatal,
@@ -264,6 +261,7 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
       ...controlOptions,
       sessions: this.#sessions,
       levelLimit: options.levelLimit,
+      onLevel: (level) => this.#featureLevels.recordLevel(level),
     });
     const fullStore = new FullStore({
       definitionKinds,
@@ -283,7 +281,7 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
       sessions: this.#sessions,
       onSession: () => {
         this.onSession?.(this.#sessions.current?.id as number);
-        this.#featureLevels.onSessionStarted();
+        this.#featureLevels.recheck();
         this.logClock.refresh();
       },
     });
@@ -375,11 +373,8 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
     this.#featureLevels.recordLevel(level);
   }
 
-  /**
-   * Raises the cluster's feature level to this build's level or to `levelLimit` now, without waiting
-   * for a request that needs it.
-   */
-  raiseLevel(timeoutMs: number): Promise<Failure | undefined> {
+  /** Resolves when the cluster has this build's feature level, or `levelLimit`. */
+  untilHighestLevel(timeoutMs: number): Promise<Failure | undefined> {
     return this.#featureLevels.waitForLevel(this.#options.levelLimit ?? FEATURE_LEVEL, timeoutMs);
   }
 
@@ -397,6 +392,7 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
     this.#routing.start();
     this.#writer.start();
     this.#reader.start();
+    this.#featureLevels.recheck();
   }
 
   endRevisionWaits(): void {
@@ -427,10 +423,11 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
       return this.#routing.conflict ?? 'no leader is known';
     }
     if (this.#routing.home === undefined) return 'no healthy storage is known';
-    if (this.#sessions.current !== undefined) return undefined;
+    const { current, leaderRefusal, refusal } = this.#sessions;
     // Reads need no session, so a disk that has no room for one must not take them away.
-    if (this.#sessions.leaderRefusal !== undefined) return undefined;
-    return this.#sessions.refusal ?? 'the session is not registered yet';
+    if (current === undefined && leaderRefusal === undefined)
+      return refusal ?? 'the session is not registered yet';
+    return this.#featureLevels.floorObstacle;
   }
 
   write(request: WriteRequest, timeoutMs: number, allowedBy?: number): Promise<WriteResult> {
@@ -518,7 +515,10 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
   }
 
   get(request: GetRequest, timeoutMs: number): Promise<GetResult> {
-    return this.#traced(request, this.#reader.get(request, timeoutMs));
+    if (this.featureLevel >= LEVEL_FLOOR || request.isForRules === true)
+      return this.#traced(request, this.#reader.get(request, timeoutMs));
+    const read = (leftMs: number) => this.get(request, leftMs);
+    return this.#featureLevels.sendOnceReached(LEVEL_FLOOR, timeoutMs, read);
   }
 
   query<Asked extends Query>(
@@ -526,11 +526,9 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
     options: QueryOptions,
     timeoutMs: number,
   ): Promise<QueryAnswer<Asked>> {
-    // Waiting for a level raises it, which prevents a later downgrade. A single node has no older
-    // process to protect, so a read-only query need not have that effect there.
-    const level = this.#options.isAlone === true ? NO_LEVEL_NEEDED : levelOfQuery(query);
     const ask = (leftMs: number) => this.#reader.query(query, options, leftMs);
-    return this.#traced(options, this.#featureLevels.sendOnceReached(level, timeoutMs, ask));
+    if (query.kind === 'access') return this.#traced(options, ask(timeoutMs));
+    return this.#traced(options, this.#featureLevels.sendOnceReached(LEVEL_FLOOR, timeoutMs, ask));
   }
 
   watch(request: WatchRequest, sink: WatchSink): Watch {
@@ -553,13 +551,11 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
    */
   async #proposeLevel(level: number, sessions: readonly number[] | 'any'): Promise<boolean> {
     const command = { kind: 'raise-level', level, sessions } as const;
-    // From `WORK_LIMIT_LEVEL` on, the cluster enforces a work limit. Until it is set, the limit is
-    // at its minimum, which could refuse writes that were accepted before. So set the limit in the
-    // same batch that raises the level, by queueing both writes before awaiting either.
-    const setsLimit = this.#workLimitTracker !== undefined && level >= WORK_LIMIT_LEVEL;
-    const limitView = setsLimit
-      ? workLimitView(await this.#statuses.ofMembers(RAISE_LEVEL_TIMEOUT_MS))
-      : undefined;
+    // Until the work limit is set, it is at its minimum, which could refuse the first writes. So
+    // set it in the same batch that raises the level, by queueing both writes before awaiting either.
+    const limitView =
+      this.#workLimitTracker &&
+      workLimitView(await this.#statuses.ofMembers(RAISE_LEVEL_TIMEOUT_MS));
     const levelWrite = this.#writer.write(command, RAISE_LEVEL_TIMEOUT_MS);
     let limitWrite: Promise<unknown> | undefined;
     // The limit depends on the memory of all members, so all must have answered.

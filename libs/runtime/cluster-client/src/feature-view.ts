@@ -10,6 +10,7 @@
  * also counts as level 1. A gateway with `feature_level_limit` claims that level, and is "held".
  */
 import type { GatewayClaim, LiveSession } from '@kvstore/contract';
+import { LEVEL_FLOOR } from '@kvstore/state-machine';
 import type { NodeStatus } from './kv-cluster.ts';
 
 export interface Participant {
@@ -137,6 +138,16 @@ export function levelRequirement(names: readonly string[]): string {
     ? 'start the missing processes, or remove their members'
     : 'try again in a minute';
   return `every process of the cluster to report its version once; ${remedy}: ${list}`;
+}
+
+/** Says what a store below `LEVEL_FLOOR` waits for. `names` are the processes that keep it there. */
+export function floorRequirement(level: number, names: readonly string[]): string {
+  if (names.length === 0) return `the feature level is rising from ${level}`;
+  if (!needsUpgrade(names)) return `the store needs ${levelRequirement(names)}`;
+  const remedy = names.some(holdsLevel)
+    ? 'restart without feature_level_limit, on this version'
+    : 'stop the whole store, upgrade every process, and start it';
+  return `the store has feature level ${level}, and this version serves from level ${LEVEL_FLOOR} on; ${remedy}: ${names.join(', ')}`;
 }
 
 function memberParticipant(

@@ -1,5 +1,6 @@
 /** Tests raising the feature level in a cluster whose processes the test upgrades. */
-import { failure, type GatewayClaim } from '@kvstore/contract';
+import { type Failure, failure, type GatewayClaim } from '@kvstore/contract';
+import { LEVEL_FLOOR } from '@kvstore/state-machine';
 import { VirtualTime } from '@kvstore/testing';
 import { FeatureLevelTracker } from './features.ts';
 import type { NodeStatus } from './kv-cluster.ts';
@@ -13,16 +14,23 @@ interface Build {
 type Consensus = NonNullable<NodeStatus['consensus']>;
 type Storage = NonNullable<NodeStatus['storage']>;
 
-const OWN: GatewayClaim = { name: 'gateway-1', session: 1_024, knows: 2, formerSessions: [] };
+/** The levels of the previous release and of three later ones. */
+const [OLD, NEW, NEWER, NEWEST] = [0, 1, 2, 3].map((n) => LEVEL_FLOOR + n) as [
+  number,
+  number,
+  number,
+  number,
+];
+const OWN: GatewayClaim = { name: 'gateway-1', session: 1_024, knows: NEW, formerSessions: [] };
 
-/** Applies `raise-level` as the state machine does, and answers as old and new builds do. */
+/** Applies `raise-level` as the state machine does, and answers as members do. */
 class StandInCluster {
   readonly members: Record<string, Build> = {
-    'node-1': { consensus: 2, storage: 2 },
-    'node-2': { consensus: 2, storage: 2 },
-    'node-3': { consensus: 2, storage: 2 },
+    'node-1': { consensus: NEW, storage: NEW },
+    'node-2': { consensus: NEW, storage: NEW },
+    'node-3': { consensus: NEW, storage: NEW },
   };
-  level = 1;
+  level = OLD;
   /** Maps each session id to the gateway that was seen using it. */
   readonly sessions = new Map<number, string | undefined>([[OWN.session, OWN.name]]);
   readonly claims: GatewayClaim[] = [];
@@ -45,7 +53,7 @@ class StandInCluster {
   }
 
   #consensus(knows: number): Consensus {
-    const said: Partial<Consensus> = knows === 1 ? {} : { knows, gateways: this.claims };
+    const said: Partial<Consensus> = { knows, gateways: this.claims };
     return said as Consensus;
   }
 
@@ -54,7 +62,7 @@ class StandInCluster {
     const sessions = [...this.sessions].map(([id, gateway]) =>
       node === 'node-2' ? { id, gateway } : { id },
     );
-    const more = knows === 1 ? {} : { knows, featureLevel: this.level, sessions };
+    const more = { knows, featureLevel: this.level, sessions };
     const said: Partial<Storage> = { appliedIndex: 7, ...more };
     return said as Storage;
   }
@@ -80,14 +88,23 @@ beforeEach(() => {
 });
 
 function begin(
-  more: { readonly knows?: number; readonly isAlone?: boolean; readonly levelLimit?: number } = {},
+  more: {
+    readonly knows?: number;
+    readonly isAlone?: boolean;
+    readonly levelLimit?: number;
+    readonly diskRefusal?: Failure;
+  } = {},
 ): FeatureLevelTracker {
-  const { knows = 2, isAlone = false, levelLimit } = more;
+  const { knows = NEW, isAlone = false, levelLimit, diskRefusal } = more;
   return new FeatureLevelTracker({
     buildLevel: knows,
     isAlone,
     levelLimit,
-    ownClaim: () => ({ ...OWN, knows: levelLimit ?? knows, isHeld: levelLimit !== undefined }),
+    diskRefusal: () => diskRefusal,
+    ownClaim: () =>
+      diskRefusal
+        ? undefined
+        : { ...OWN, knows: levelLimit ?? knows, isHeld: levelLimit !== undefined },
     requestStatuses: () => cluster.ask(),
     raiseLevel: (level, sessions) => cluster.raise(level, sessions),
     clock: time,
@@ -109,21 +126,21 @@ async function pass(ms: number): Promise<void> {
 }
 
 test('a cluster of new processes reaches the level with its first session, and is not checked again', async () => {
-  features.onSessionStarted();
+  features.recheck();
   await pass(0);
-  expect(features.level).toBe(2);
-  expect(cluster.raises).toEqual([[2, [OWN.session]]]);
+  expect(features.level).toBe(NEW);
+  expect(cluster.raises).toEqual([[NEW, [OWN.session]]]);
   await pass(60_000);
   expect({ asked: cluster.asked, fired: time.fired }).toEqual({ asked: 1, fired: 0 });
-  expect(await features.waitForLevel(2, 1_000)).toBeUndefined();
+  expect(await features.waitForLevel(NEW, 1_000)).toBeUndefined();
 });
 
 test.each(['consensus', 'storage'] as const)(
   'one old %s holds the cluster back, and a request that needs the level fails at once with its name',
   async (part) => {
-    cluster.members['node-3']![part] = 1;
-    features.onSessionStarted();
-    const why = features.waitForLevel(2, 60_000);
+    cluster.members['node-3']![part] = OLD;
+    features.recheck();
+    const why = features.waitForLevel(NEW, 60_000);
     await pass(0);
     expect(await why).toMatchObject({
       code: 'UNAVAILABLE',
@@ -134,8 +151,8 @@ test.each(['consensus', 'storage'] as const)(
     expect(cluster.raises).toEqual([]);
     expect(cluster.asked).toBeLessThan(30);
 
-    cluster.members['node-3']![part] = 2;
-    const reached = features.waitForLevel(2, 60_000);
+    cluster.members['node-3']![part] = NEW;
+    const reached = features.waitForLevel(NEW, 60_000);
     await pass(0);
     expect(await reached).toBeUndefined();
     expect(features.blockingProcesses).toEqual([]);
@@ -145,9 +162,9 @@ test.each(['consensus', 'storage'] as const)(
 test('the processes that still need an upgrade are listed in node order', async () => {
   for (const node of ['node-10', 'node-3', 'node-2']) {
     delete cluster.members[node];
-    cluster.members[node] = { consensus: 2, storage: 1 };
+    cluster.members[node] = { consensus: NEW, storage: OLD };
   }
-  features.onSessionStarted();
+  features.recheck();
   await pass(0);
   expect(features.blockingProcesses).toEqual([
     'storage node-2',
@@ -158,44 +175,44 @@ test('the processes that still need an upgrade are listed in node order', async 
 
 test('a silent member counts as old: a request waits while the member may be starting, and then fails', async () => {
   cluster.members['node-2']!.storage = 'silent';
-  features.onSessionStarted();
-  const early = features.waitForLevel(2, 60_000);
+  features.recheck();
+  const early = features.waitForLevel(NEW, 60_000);
   await pass(1_000);
-  cluster.members['node-2']!.storage = 2;
+  cluster.members['node-2']!.storage = NEW;
   await pass(1_000);
   expect(await early).toBeUndefined();
 
   cluster = new StandInCluster();
   cluster.members['node-2']!.storage = 'silent';
   features = begin();
-  features.onSessionStarted();
+  features.recheck();
   await pass(10_000);
-  const late = features.waitForLevel(2, 60_000);
+  const late = features.waitForLevel(NEW, 60_000);
   await pass(0);
   expect(await late).toMatchObject({
     detail: expect.stringMatching(/storage node-2 \(no answer\)/),
   });
-  expect(cluster.level).toBe(1);
+  expect(cluster.level).toBe(OLD);
 });
 
 test.each([
   [
     'new',
-    2,
+    NEW,
     /^this needs every process .* start the missing processes.*: storage node-2 \(no answer\)$/,
   ],
-  ['old', 1, /^this needs the whole cluster upgraded.*, storage node-3$/],
+  ['old', OLD, /^this needs the whole cluster upgraded.*, storage node-3$/],
 ])('a missing process among %s ones gets the remedy that fits', async (_, knows, detail) => {
   cluster.members['node-2']!.storage = 'silent';
   cluster.members['node-3']!.storage = knows;
-  const why = features.waitForLevel(2, 1_000);
+  const why = features.waitForLevel(NEW, 1_000);
   await pass(1_000);
   expect((await why)?.detail).toMatch(detail);
 });
 
 test('a live session that no gateway has claimed holds the level back until it ends', async () => {
   cluster.sessions.set(2_048, 'gateway-2').set(3_072, undefined);
-  features.onSessionStarted();
+  features.recheck();
   await pass(10_000);
   expect(cluster.raises).toEqual([]);
   expect(features.blockingProcesses).toEqual([
@@ -204,95 +221,74 @@ test('a live session that no gateway has claimed holds the level back until it e
   ]);
 
   cluster.sessions.delete(3_072);
-  cluster.claims.push({ name: 'gateway-2', session: 4_096, knows: 2, formerSessions: [] });
+  cluster.claims.push({ name: 'gateway-2', session: 4_096, knows: NEW, formerSessions: [] });
   await pass(5_000);
   const former = ['former sessions of restarted gateways (they end within a minute)'];
   expect(features.blockingProcesses).toEqual(former);
   // A gateway of a release with feature levels leaves its claim behind.
-  cluster.claims.push({ name: 'gateway-2', session: 2_048, knows: 1, formerSessions: [] });
+  cluster.claims.push({ name: 'gateway-2', session: 2_048, knows: OLD, formerSessions: [] });
   await pass(5_000);
   expect(features.blockingProcesses).toEqual(former);
   cluster.sessions.delete(2_048);
   await pass(5_000);
-  expect(features.level).toBe(2);
-  expect(cluster.raises).toEqual([[2, [4_096, OWN.session]]]);
+  expect(features.level).toBe(NEW);
+  expect(cluster.raises).toEqual([[NEW, [4_096, OWN.session]]]);
 });
 
 test('sessions that a repeated registration has left do not hold the level back', async () => {
   cluster.sessions.set(3_072, undefined).set(2_048, 'gateway-2');
-  cluster.claims.push({ name: 'gateway-2', session: 2_048, knows: 2, formerSessions: [3_072] });
-  features.onSessionStarted();
+  cluster.claims.push({ name: 'gateway-2', session: 2_048, knows: NEW, formerSessions: [3_072] });
+  features.recheck();
   await pass(0);
-  expect(features.level).toBe(2);
+  expect(features.level).toBe(NEW);
 });
 
 test('a session that begins between the check and the command is not overlooked', async () => {
   cluster.onRaise = () => {
     if (cluster.raises.length === 1) cluster.sessions.set(2_048, 'gateway-2');
   };
-  features.onSessionStarted();
+  features.recheck();
   await pass(1_000);
-  expect({ level: features.level, raises: cluster.raises.length }).toEqual({ level: 1, raises: 1 });
-  cluster.claims.push({ name: 'gateway-2', session: 2_048, knows: 2, formerSessions: [] });
+  expect({ level: features.level, raises: cluster.raises.length }).toEqual({
+    level: OLD,
+    raises: 1,
+  });
+  cluster.claims.push({ name: 'gateway-2', session: 2_048, knows: NEW, formerSessions: [] });
   await pass(5_000);
-  expect(features.level).toBe(2);
+  expect(features.level).toBe(NEW);
 });
 
 test('when the outcome of the command is lost with its leader, the next check finds the level', async () => {
   cluster.isOutcomeLost = true;
-  features.onSessionStarted();
+  features.recheck();
   await pass(0);
-  expect(features.level).toBe(1);
+  expect(features.level).toBe(OLD);
   await pass(100);
-  expect({ level: features.level, raises: cluster.raises.length }).toEqual({ level: 2, raises: 1 });
-});
-
-test('a standalone process queries no others, and raises the level when it is needed', async () => {
-  features = begin({ isAlone: true });
-  features.onSessionStarted();
-  await pass(60_000);
-  expect({ level: features.level, fired: time.fired }).toEqual({ level: 1, fired: 0 });
-  const reached = features.waitForLevel(2, 1_000);
-  await pass(0);
-  expect(await reached).toBeUndefined();
-  expect(features.level).toBe(2);
-  expect({ asked: cluster.asked, raises: cluster.raises }).toEqual({
-    asked: 0,
-    raises: [[2, 'any']],
-  });
-});
-
-test('a standalone process raises the level at once if the earlier release can no longer open its data', async () => {
-  features = begin({ isAlone: true, knows: 4 });
-  // The process learns the current level when it registers.
-  features.recordLevel(2);
-  features.onSessionStarted();
-  await pass(0);
-  expect({ level: features.level, raises: cluster.raises }).toEqual({
-    level: 4,
-    raises: [[4, 'any']],
+  expect({ level: features.level, raises: cluster.raises.length }).toEqual({
+    level: NEW,
+    raises: 1,
   });
 });
 
 test('the level rises to the highest that all processes support, even before the upgrade is complete', async () => {
-  features = begin({ knows: 3 });
-  features.onSessionStarted();
+  features = begin({ knows: NEWER });
+  features.recheck();
   await pass(0);
-  expect(features.level).toBe(2);
-  const why = features.waitForLevel(3, 60_000);
+  expect(features.level).toBe(NEW);
+  const why = features.waitForLevel(NEWER, 60_000);
   await pass(1_000);
   expect(await why).toMatchObject({ code: 'UNAVAILABLE' });
-  expect(await features.waitForLevel(2, 0)).toBeUndefined();
+  expect(await features.waitForLevel(NEW, 0)).toBeUndefined();
 });
 
 test('a waiting request is answered by its deadline, and all are answered when the gateway stops', async () => {
   cluster.ask = () => new Promise(() => undefined);
-  const late = features.waitForLevel(2, 100);
-  const stopped = features.waitForLevel(2, 60_000);
+  const late = features.waitForLevel(NEW, 100);
+  const stopped = features.waitForLevel(NEW, 60_000);
   await pass(100);
   expect(await late).toMatchObject({
     code: 'UNAVAILABLE',
-    detail: expect.stringMatching(/timed out/),
+    detail: 'no storage has reported the feature level yet',
   });
   features.stop();
   expect(await stopped).toMatchObject({ code: 'UNAVAILABLE' });
@@ -300,8 +296,8 @@ test('a waiting request is answered by its deadline, and all are answered when t
 
 test('requests that wait are bounded', async () => {
   cluster.ask = () => new Promise(() => undefined);
-  const waiting = Array.from({ length: 1_024 }, () => features.waitForLevel(2, 1_000));
-  expect(await features.waitForLevel(2, 1_000)).toMatchObject({ code: 'OVERLOADED' });
+  const waiting = Array.from({ length: 1_024 }, () => features.waitForLevel(NEW, 1_000));
+  expect(await features.waitForLevel(NEW, 1_000)).toMatchObject({ code: 'OVERLOADED' });
   features.stop();
   await Promise.all(waiting);
 });
@@ -309,36 +305,60 @@ test('requests that wait are bounded', async () => {
 test.each([true, false])(
   'the level rises to the limit and stays, and what needs more is refused with the remedy (alone: %s)',
   async (isAlone) => {
-    for (const member of Object.values(cluster.members)) member.consensus = member.storage = 4;
-    features = begin({ knows: 4, levelLimit: 3, isAlone });
-    features.recordLevel(2);
+    for (const member of Object.values(cluster.members)) member.consensus = member.storage = NEWEST;
+    features = begin({ knows: NEWEST, levelLimit: NEWER, isAlone });
+    features.recordLevel(NEW);
     // Callers refuse requests for good if a process is named, so none is while the level still rises.
     expect(features.blockingProcesses).toEqual([]);
-    features.onSessionStarted();
+    features.recheck();
     await pass(20_000);
-    expect(await features.waitForLevel(3, 1_000)).toBeUndefined();
-    expect(await features.waitForLevel(4, 1_000)).toMatchObject({
+    expect(await features.waitForLevel(NEWER, 1_000)).toBeUndefined();
+    expect(await features.waitForLevel(NEWEST, 1_000)).toMatchObject({
       code: 'UNAVAILABLE',
       detail: expect.stringContaining('restart without feature_level_limit: gateway gateway-1'),
     });
     expect(features.blockingProcesses).toEqual(['gateway gateway-1 (feature_level_limit)']);
-    expect(cluster.raises.map(([level]) => level)).toEqual([3]);
+    expect(cluster.raises.map(([level]) => level)).toEqual([NEWER]);
   },
 );
 
-test('a lone process whose disk takes no session names the disk at once', async () => {
-  const time = new VirtualTime();
-  const refusal = failure('UNAVAILABLE', 'the disk of the leader is full');
-  const tracker = new FeatureLevelTracker({
-    buildLevel: 2,
-    isAlone: true,
-    ownClaim: () => undefined,
-    requestStatuses: async () => [],
-    raiseLevel: async () => false,
-    diskRefusal: () => refusal,
-    clock: time,
-    timers: time,
-    onFatal: (error) => expect(error).toBeUndefined(),
-  });
-  expect(await tracker.waitForLevel(2, 1_000)).toBe(refusal);
+test('a lone process does not wait for the sessions of its earlier runs', async () => {
+  cluster.level = 1;
+  cluster.sessions.set(2_048, undefined);
+  features = begin({ isAlone: true });
+  features.recheck();
+  await pass(0);
+  expect(cluster.raises).toEqual([[NEW, 'any']]);
+});
+
+test('a lone process whose disk takes no session serves at its level, and names the disk for a higher one', async () => {
+  const diskRefusal = failure('UNAVAILABLE', 'the disk of the leader is full');
+  features = begin({ isAlone: true, diskRefusal });
+  expect(await features.sendOnceReached(1, 1_000, async () => 'sent')).toBe('sent');
+  expect(await features.waitForLevel(NEW, 1_000)).toBe(diskRefusal);
+});
+
+test('beside an older process nothing is sent or raised, and the refusal says what to do', async () => {
+  cluster.level = OLD - 2;
+  cluster.members['node-3']!.storage = OLD - 1;
+  const detail = expect.stringMatching(
+    /stop the whole store, upgrade.*: storage node-3$/,
+  ) as unknown;
+  const refused = features.sendOnceReached(1, 60_000, async () => 'sent');
+  await pass(10_000);
+  expect([await refused, features.floorObstacle]).toMatchObject([{ detail }, detail]);
+  expect(cluster.raises).toEqual([]);
+
+  cluster.members['node-3']!.storage = NEW;
+  await pass(100);
+  expect([features.level, features.floorObstacle]).toEqual([NEW, undefined]);
+});
+
+test('the level of another cluster is checked and raised again', async () => {
+  features.recordLevel(NEW);
+  cluster.level = 1;
+  features.forget();
+  expect(features.floorObstacle).toBeDefined();
+  await pass(0);
+  expect(cluster.level).toBe(NEW);
 });

@@ -4,26 +4,25 @@
  * build has a highest level that it supports (its "build level").
  *
  * This file tracks the state level (`level`) for a gateway, and raises it towards the build level:
- *   - In a cluster, the tracker polls all members. Once every process supports a higher level, it
- *     writes the command to raise it.
- *   - A lone process has no members to ask, so its "poll" only writes that command. If the raise
- *     would rule out a downgrade to the first release, it waits until a request needs the level.
+ *   - The tracker polls all members. Once every process supports a higher level, it writes the
+ *     command to raise it. A lone process need not wait for the sessions of its earlier runs.
  *   - With `levelLimit`, an operator holds the level in order to be able to downgrade.
  *
  * Invariants
- *   1. `level` is never above the state's, and never falls.
- *   2. A request that needs more than `level` is not sent to processes that may not support it:
- *      callers first await `waitForLevel`.
+ *   1. `level` is never above the state's, and falls only for another cluster.
+ *   2. No request is sent below `LEVEL_FLOOR`, or below the level that it needs: callers go through
+ *      `sendOnceReached`.
  *   3. Once the level is this build's own, the tracker no longer polls, and no timer runs.
- *   4. The tracker never raises the level above `levelLimit`.
+ *   4. The tracker raises the level neither above `levelLimit`, nor to one below the floor.
  */
 import { type Failure, failure, type GatewayClaim } from '@kvstore/contract';
-import { FIRST_RELEASE_LEVEL } from '@kvstore/state-machine';
+import { LEVEL_FLOOR } from '@kvstore/state-machine';
 import { Backoff, type Clock, type Timer, type Timers } from '@kvstore/std';
 import {
   commonLevel,
   type FeatureView,
   featureView,
+  floorRequirement,
   heldParticipant,
   type Participant,
   participantsBelow,
@@ -66,8 +65,6 @@ interface Waiter {
   readonly settle: (failure: Failure | undefined) => void;
 }
 
-/** Below every feature level, so `sendOnceReached` sends at once. */
-export const NO_LEVEL_NEEDED = 0;
 const LEVEL_MIN = 1;
 const POLL_TIMEOUT_MS = 1_000;
 /**
@@ -75,6 +72,8 @@ const POLL_TIMEOUT_MS = 1_000;
  * for an operator.
  */
 const POLL_BACKOFF = { pauseMsMin: 20, pauseMsMax: 5_000 };
+/** Below the floor nothing is served, so the raise must follow the last process promptly. */
+const FLOOR_PAUSE_MS_MAX = 100;
 /** Answers up to this age are used without asking again. */
 const FRESH_MS = 250;
 /**
@@ -98,6 +97,8 @@ export class FeatureLevelTracker {
   /** The time since which every poll has found a process that may not support this build's level. */
   #blockedSinceMs: number | undefined;
   #isPolling = false;
+  /** Another poll was asked for since the present one began. */
+  #isPollStale = false;
   readonly #backoff = new Backoff(POLL_BACKOFF);
   #timer: Timer | undefined;
   #stopped = false;
@@ -120,6 +121,13 @@ export class FeatureLevelTracker {
     return namesOf(blockers);
   }
 
+  /** What the store waits for, while it is not known to have `LEVEL_FLOOR`. */
+  get floorObstacle(): string | undefined {
+    if (this.#stateLevel >= LEVEL_FLOOR) return undefined;
+    if (this.#view?.level === undefined) return 'no storage has reported the feature level yet';
+    return floorRequirement(this.#stateLevel, namesOf(this.#blockersOf(LEVEL_FLOOR)));
+  }
+
   /** Records that the state has at least this level. */
   recordLevel(level: number): void {
     if (level <= this.#stateLevel) return;
@@ -130,15 +138,15 @@ export class FeatureLevelTracker {
   }
 
   /**
-   * Calls `send` once the cluster has reached the feature level `level`, and tries to raise the
-   * level if necessary. A request must not be sent earlier, because processes of an older version
-   * would halt on it.
+   * Calls `send` once the cluster has reached the floor and `level`. A request must not be sent
+   * earlier, because processes of an older version would halt on it, or misread it.
    */
   sendOnceReached<Answer>(
-    level: number,
+    neededLevel: number,
     timeoutMs: number,
     send: (leftMs: number) => Promise<Answer>,
   ): Promise<Answer | Failure> {
+    const level = Math.max(neededLevel, LEVEL_FLOOR);
     if (level <= this.#stateLevel) return send(timeoutMs);
     const { clock } = this.#options;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
@@ -147,10 +155,17 @@ export class FeatureLevelTracker {
     );
   }
 
-  /** Called when this gateway has a new session, which the other members do not know yet. */
-  onSessionStarted(): void {
+  /** Call it at the start, and with each new session, which the members do not know yet. */
+  recheck(): void {
     this.#backoff.reset();
-    if (this.#shouldRaise) this.#pollNow();
+    this.#pollNow();
+  }
+
+  /** The gateway has switched to another cluster, whose level is unknown. */
+  forget(): void {
+    this.#stateLevel = LEVEL_MIN;
+    this.#view = this.#blockedSinceMs = undefined;
+    this.recheck();
   }
 
   stop(): void {
@@ -163,9 +178,10 @@ export class FeatureLevelTracker {
   /** Resolves when the cluster has this level, or with the reason why it does not. */
   waitForLevel(level: number, timeoutMs: number): Promise<Failure | undefined> {
     if (level <= this.#stateLevel) return Promise.resolve(undefined);
-    const { clock, timers, isAlone } = this.#options;
+    const { clock, timers } = this.#options;
     const isFresh = clock.monotonicMs() - this.#viewUpdatedAtMs < FRESH_MS;
-    if (this.#stopped || ((isFresh || isAlone) && this.#isWaitUseless(level))) {
+    const isViewCurrent = isFresh || !this.#needsPolls;
+    if (this.#stopped || (isViewCurrent && this.#isWaitUseless(level))) {
       return Promise.resolve(this.#unavailableFailure(level));
     }
     if (this.#waiters.size >= WAITERS_MAX) {
@@ -184,7 +200,7 @@ export class FeatureLevelTracker {
         },
       };
       this.#waiters.add(waiter);
-      if (!isFresh) this.#pollNow();
+      if (!isFresh && !this.#isPolling) this.#pollNow();
     });
   }
 
@@ -196,20 +212,16 @@ export class FeatureLevelTracker {
     return this.#options.levelLimit ?? this.#options.buildLevel;
   }
 
-  get #shouldRaise(): boolean {
-    if (!this.#options.isAlone) return true;
-    if (this.#stateLevel >= this.#allowedLevel) return false;
-    // A level above `FIRST_RELEASE_LEVEL` prevents a downgrade to that release. A lone process
-    // keeps the downgrade possible until a request needs the higher level.
-    const isDowngradeRuledOut = this.#stateLevel > FIRST_RELEASE_LEVEL;
-    return isDowngradeRuledOut || this.#waiters.size > 0;
+  /** A held cluster is still polled, so that the members keep this gateway's claim. */
+  get #needsPolls(): boolean {
+    const lastLevel = this.#options.isAlone ? this.#allowedLevel : this.#options.buildLevel;
+    return !this.#stopped && this.#stateLevel < lastLevel;
   }
 
   /** The processes that keep the cluster below `level`, as last seen. */
   #blockersOf(level: number): readonly Participant[] {
     const { isAlone, ownClaim } = this.#options;
     if (!isAlone) return this.#view === undefined ? [] : participantsBelow(this.#view, level);
-    // A lone process learns the state's level from its raise, and that may be above the limit.
     const isHeld = level > this.#allowedLevel && this.#stateLevel >= this.#allowedLevel;
     const claim = isHeld ? ownClaim() : undefined;
     return claim === undefined ? [] : [heldParticipant(claim)];
@@ -220,9 +232,11 @@ export class FeatureLevelTracker {
   }
 
   #pollNow(): void {
-    if (this.#isPolling || this.#isAtBuildLevel || this.#stopped) return;
+    if (!this.#needsPolls) return;
+    if (this.#isPolling) return void (this.#isPollStale = true);
     this.#timer?.cancel();
     this.#isPolling = true;
+    this.#isPollStale = false;
     this.#poll().then(
       () => this.#afterPoll(),
       (error: unknown) => this.#options.onFatal(error),
@@ -236,21 +250,16 @@ export class FeatureLevelTracker {
   async #poll(): Promise<void> {
     const { isAlone, requestStatuses, ownClaim, raiseLevel } = this.#options;
     const allowedLevel = this.#allowedLevel;
-    if (isAlone) {
-      if (ownClaim() === undefined) return;
-      const isRaised = await raiseLevel(allowedLevel, 'any');
-      if (isRaised) this.recordLevel(allowedLevel);
-      return;
-    }
     const view = this.updateView(await requestStatuses(POLL_TIMEOUT_MS));
-    const targetLevel = Math.min(allowedLevel, commonLevel(view));
-    if (targetLevel <= this.#stateLevel || ownClaim() === undefined) return;
+    const targetLevel = isAlone ? allowedLevel : Math.min(allowedLevel, commonLevel(view));
+    const isHigher = targetLevel > this.#stateLevel && targetLevel >= LEVEL_FLOOR;
+    if (!isHigher || ownClaim() === undefined) return;
     const capableClaims = view.claims.filter((claim) => claim.knows >= targetLevel);
     const sessions = capableClaims.flatMap(({ session, formerSessions }) => [
       session,
       ...formerSessions,
     ]);
-    const isRaised = await raiseLevel(targetLevel, sessions);
+    const isRaised = await raiseLevel(targetLevel, isAlone ? 'any' : sessions);
     if (isRaised) this.recordLevel(targetLevel);
   }
 
@@ -272,8 +281,11 @@ export class FeatureLevelTracker {
       if (this.#isWaitUseless(waiter.level))
         this.#settle(waiter, this.#unavailableFailure(waiter.level));
     }
-    if (this.#isAtBuildLevel || this.#stopped || !this.#shouldRaise) return;
-    this.#timer = this.#options.timers.after(this.#backoff.nextMs(), () => this.#pollNow());
+    if (!this.#needsPolls) return;
+    if (this.#isPollStale) return this.#pollNow();
+    const pauseMsMax = this.#stateLevel < LEVEL_FLOOR ? FLOOR_PAUSE_MS_MAX : Infinity;
+    const pauseMs = Math.min(this.#backoff.nextMs(), pauseMsMax);
+    this.#timer = this.#options.timers.after(pauseMs, () => this.#pollNow());
   }
 
   /**
@@ -281,7 +293,9 @@ export class FeatureLevelTracker {
    * none for longer than `STARTING_MS`.
    */
   #isWaitUseless(level: number): boolean {
-    // A lone process learns its level only by a write, whereas members report theirs.
+    // Without a report, the store may well have the level. The request waits as for any outage.
+    if (this.#view?.level === undefined && this.#stateLevel < LEVEL_FLOOR) return false;
+    // A lone process needs only a write to raise the level.
     if (this.#options.isAlone && this.#options.diskRefusal?.() !== undefined) return true;
     const blockers = this.#blockersOf(level);
     if (blockers.some(({ hasReported }) => hasReported)) return true;
@@ -294,9 +308,10 @@ export class FeatureLevelTracker {
     const diskRefusal = blockers.length === 0 ? this.#options.diskRefusal?.() : undefined;
     if (diskRefusal !== undefined) return diskRefusal;
     const detail =
-      blockers.length === 0
+      this.floorObstacle ??
+      (blockers.length === 0
         ? 'timed out checking whether every process of the cluster is new enough for this'
-        : `this needs ${levelRequirement(namesOf(blockers))}`;
+        : `this needs ${levelRequirement(namesOf(blockers))}`);
     return failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
   }
 }

@@ -60,6 +60,8 @@ export interface GetRequest extends RequestStep {
   readonly minRevision: Revision | undefined;
   /** Read the key as it was at this revision. */
   readonly atRevision: Revision | undefined;
+  /** The read only learns the revision of the access rules, so it also works below the floor. */
+  readonly isForRules?: true;
 }
 
 export interface KvEntry {

@@ -11,7 +11,6 @@ class Scene {
   answer: Awaited<ReturnType<LogClockOptions['askLeader']>>;
   readonly clock = new LogClock({
     askLeader: async () => this.answer,
-    readLastTimestamp: async () => NOW,
     clock: { monotonicMs: () => this.monotonicMs, wallMs: () => this.wallMs },
     timers: realTimers,
     onFatal: crash,
@@ -45,16 +44,3 @@ test('log time that is ahead of all clocks is converted to their time', async ()
   expect(scene.clock.toUnixMs(await scene.hear(NOW, 3))).toBe(NOW);
   expect(scene.clock.toUnixMs(await scene.hear(NOW + DAY_MS, DAY_MS))).toBe(NOW);
 });
-
-test.each([
-  [5_000, 5_000],
-  [DAY_MS, 0],
-  [-DAY_MS, 0],
-])(
-  'under a leader of 0.3.0, a clock %i ms after the last stamp counts as %i',
-  async (off, counted) => {
-    const scene = Object.assign(new Scene(), { answer: { role: 'leader' }, wallMs: NOW + off });
-    await scene.clock.sync();
-    expect(scene.clock.wallMs()).toBe(NOW + counted);
-  },
-);

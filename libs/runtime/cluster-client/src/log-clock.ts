@@ -1,9 +1,7 @@
 /**
  * A clock whose `wallMs` is log time (the cluster's clock), for a process that applies no entries
  * (ADR 42). It asks the leader periodically, and runs on the monotonic clock in between. Each
- * request tells the leader this machine's clock, so that the leader can report clock skew. A leader
- * on 0.3.0 or earlier reports no time, so log time is then estimated from the last entry's
- * timestamp and this machine's clock.
+ * request tells the leader this machine's clock, so that the leader can report clock skew.
  *
  * Invariants
  *   1. Once the leader has reported its time, a jump of this machine's clock does not move
@@ -11,7 +9,7 @@
  *   2. `wallMs` goes back only for a correction of more than a minute, as when the cluster was
  *      replaced.
  */
-import type { ClusterTime, ConsensusStatus } from '@kvstore/contract';
+import type { ConsensusStatus } from '@kvstore/contract';
 import type { Clock, Timer, Timers } from '@kvstore/std';
 
 export interface LogClockOptions {
@@ -20,11 +18,6 @@ export interface LogClockOptions {
     wallMs: number,
     timeoutMs: number,
   ) => Promise<Pick<ConsensusStatus, 'role' | 'time'> | undefined>;
-  /**
-   * Returns the timestamp of the last entry. Used with a leader on 0.3.0 or earlier, which does not
-   * report its time.
-   */
-  readonly readLastTimestamp: (timeoutMs: number) => Promise<number | undefined>;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly onFatal: (error: unknown) => void;
@@ -32,10 +25,7 @@ export interface LogClockOptions {
 
 const SYNC_INTERVAL_MS = 10_000;
 const ANSWER_TIMEOUT_MS = 2_000;
-/**
- * Clocks that differ by less than this count as agreeing. Gateways write a keep-alive every 20 s,
- * so the last entry's timestamp is normally within this tolerance too.
- */
+/** Clocks that differ by less than this count as agreeing. */
 const TOLERANCE_MS = 60_000;
 
 export class LogClock implements Clock {
@@ -99,23 +89,10 @@ export class LogClock implements Clock {
   async sync(): Promise<boolean> {
     const { askLeader, clock } = this.#options;
     const status = await askLeader(clock.wallMs(), ANSWER_TIMEOUT_MS);
-    if (status?.role !== 'leader') return false;
-    const time = status.time ?? (await this.#estimate());
+    const time = status?.role === 'leader' ? status.time : undefined;
     if (time === undefined) return false;
     this.#offsetMs = time.logTimeMs - clock.monotonicMs();
     this.#aheadMs = time.aheadMs;
     return true;
-  }
-
-  /**
-   * Estimates log time for a leader that does not report it. Uses this machine's clock if that is
-   * only slightly ahead of the last entry's timestamp, and otherwise the timestamp.
-   */
-  async #estimate(): Promise<ClusterTime | undefined> {
-    const stamp = await this.#options.readLastTimestamp(ANSWER_TIMEOUT_MS);
-    if (stamp === undefined) return undefined;
-    const wallMs = this.#options.clock.wallMs();
-    const isSlightlyAhead = wallMs > stamp && wallMs - stamp < TOLERANCE_MS;
-    return { logTimeMs: isSlightlyAhead ? wallMs : stamp, aheadMs: 0 };
   }
 }

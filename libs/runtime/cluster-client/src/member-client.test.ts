@@ -155,9 +155,3 @@ test('a refusal after the change has started is not conclusive', async () => {
     detail: expect.stringContaining('not caught up'),
   });
 });
-
-test('a transfer that a leader of 0.4.0 has given up may still happen', async () => {
-  consensus(n1, failure('UNAVAILABLE', 'the leader is unchanged'));
-  const transfer = { kind: 'transfer', node: n2 } as const;
-  expect(await client.request(transfer, 60_000)).toMatchObject({ code: 'COMMIT_UNKNOWN' });
-});

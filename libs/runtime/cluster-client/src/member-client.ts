@@ -78,8 +78,6 @@ export class MemberClient {
         if (answer.leader !== undefined) routing.recordLeaderHint(leader, answer.leader);
       } else if (isFailure(answer)) {
         if (answer.code === 'COMMIT_UNKNOWN') return answer;
-        // Leaders up to 0.4.0 report a transfer that may still happen as UNAVAILABLE.
-        if (request.kind === 'transfer' && answer.code === 'UNAVAILABLE') return outcomeUnknown();
         const isWorthRetrying = answer.code === 'OVERLOADED' || isStoragesBehind(answer);
         if (!isWorthRetrying) return mayHaveBegun ? outcomeUnknown(answer) : answer;
         lastFailure = answer;

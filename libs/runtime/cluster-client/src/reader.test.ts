@@ -8,6 +8,7 @@ import {
   encodeAnnouncement,
   encodeReadIndexReply,
   encodeReadReply,
+  FEATURE_LEVEL,
   FrameCodec,
   FrameKind,
   Limits,
@@ -159,6 +160,7 @@ describe('a reader', () => {
       lease: () => leased,
       onFatal: (error) => failures.push(error),
     });
+    client.learnLevel(FEATURE_LEVEL);
     client.start();
     await eventually('every storage is heard', async () => {
       const { kind } = await client.get(get('first'), 1_000);

@@ -28,6 +28,8 @@ interface StatusRequestsOptions {
   readonly subjects: Subjects;
   readonly routing: Routing;
   readonly sessions: SessionKeeper;
+  /** Gets each storage's level at once, so that a silent member delays no request. */
+  readonly onLevel: (level: number) => void;
 }
 
 export class StatusRequests {
@@ -80,6 +82,7 @@ export class StatusRequests {
     // The storage's list may include sessions that this process registered without receiving the
     // outcome.
     this.#options.sessions.claimOwnSessions(storage?.sessions ?? []);
+    if (storage?.featureLevel !== undefined) this.#options.onLevel(storage.featureLevel);
     if (consensus?.host !== undefined) this.#hosts.set(node, consensus.host);
     return { node, host: this.#hosts.get(node), consensus, storage };
   }

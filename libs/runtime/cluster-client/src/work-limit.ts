@@ -10,7 +10,7 @@
  */
 import {
   type WorkLimit,
-  WORK_LIMIT_LEVEL,
+  LEVEL_FLOOR,
   workLimitFor,
   type WriteRequest,
 } from '@kvstore/state-machine';
@@ -103,7 +103,7 @@ export class WorkLimitTracker {
 
   #check(): void {
     const { client, timers, onFatal } = this.#options;
-    if (this.#stopped || client.featureLevel < WORK_LIMIT_LEVEL) return;
+    if (this.#stopped || client.featureLevel < LEVEL_FLOOR) return;
     this.#timer?.cancel();
     this.#isChecking = true;
     this.#isStale = false;

@@ -48,8 +48,7 @@ export function encodeBatch(
   });
   for (const { command, allowedBy } of requests) {
     // `allowedBy` is the revision of the access rules under which the command was authorized, or 0
-    // if the store has no rules. Omit the header for 0, so that older processes can still read the
-    // command.
+    // if the store has no rules. Then the command needs no header.
     const header = allowedBy === 0 ? undefined : { allowedBy };
     appendCommand(writer, (into) => encodeCommand(into, command, header));
   }

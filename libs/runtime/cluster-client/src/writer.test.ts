@@ -7,6 +7,7 @@ import {
   encodeAnnouncement,
   encodeOutcomesFrame,
   encodeProposeReply,
+  FEATURE_LEVEL,
   FrameCodec,
   FrameKind,
   Limits,
@@ -185,8 +186,10 @@ describe('a writer', () => {
       clock,
       timers,
       random: new SeededRandom(1),
+      onNewCluster: () => client.learnLevel(FEATURE_LEVEL),
       onFatal: (error) => failures.push(error),
     });
+    client.learnLevel(FEATURE_LEVEL);
     client.start();
   };
   /**

@@ -31,7 +31,6 @@ export type { MemoryBudget } from './memory/memory-budget.ts';
 export type { NatsLanes } from './network/nats-lanes.ts';
 export type { NodeContext } from './node-context.ts';
 export { gatewayNameOf, initialNodes, nodeIdOf, peerNodes } from './node-names.ts';
-export { PlainLinks } from './network/plain-links.ts';
 export {
   logPlainTraffic,
   plainGatewayTraffic,

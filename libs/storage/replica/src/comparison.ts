@@ -28,7 +28,7 @@ import {
   type Bus,
   BusError,
   type BusMessage,
-  COMPARING_LEVEL,
+  LEVEL_FLOOR,
   type CompareReply,
   type CompareRequest,
   decodeCompareReply,
@@ -203,7 +203,7 @@ export class Comparison {
     const isOnlyMember = memberCount() < 2;
     const arePassesDisabled = passPauseMs === Infinity;
     if (isOnlyMember || arePassesDisabled) return false;
-    return served.isServing() && served.stateMachine().featureLevel >= COMPARING_LEVEL;
+    return served.isServing() && served.stateMachine().featureLevel >= LEVEL_FLOOR;
   }
 
   async #runPasses(): Promise<void> {

@@ -44,7 +44,6 @@ import {
   FrameCodec,
   FrameKind,
   type BeaconSpace,
-  FULL_DISK_BEACON_LEVEL,
   FrameRefusal,
   LIVE,
   type LogEntry,
@@ -872,8 +871,7 @@ export class Replica {
               needs: this.#recovery.neededIndex,
               space:
                 this.#stateMachine.featureLevel >= PAUSES_LEVEL ? this.space?.beacon : undefined,
-              isDiskFull:
-                store.isDiskFull && this.#stateMachine.featureLevel >= FULL_DISK_BEACON_LEVEL,
+              isDiskFull: store.isDiskFull,
             },
       // A store that is damaged or being replaced must not be read.
       nextDue: () => (this.#acceptsEntries ? this.#stateMachine.nextDue : undefined),

@@ -4,7 +4,7 @@
  * resumes. A client that has no id yet sends null.
  *
  * This is an extension rather than an argument and a field, because a client can add it to any
- * document, and older gateways ignore it.
+ * document.
  */
 import { refuse } from '@kvstore/contract';
 import { isStoreId } from '@kvstore/service';

@@ -169,27 +169,6 @@ test('the response is aborted if the rest of a value cannot be read, so it never
   expect((await gateway.request(`${KEYS}a`)).body.length).toBe(MIB);
 });
 
-test('while the cluster has old processes, 320 KiB are the limit, and the detail names them', async () => {
-  gateway.client.failing = failure('UNAVAILABLE', 'this needs the whole cluster upgraded');
-  gateway.client.upgradePending = ['storage node-2'];
-  gateway.client.featureLevel = 4;
-  const refused = problemOf(await gateway.put(`${KEYS}a`, bytesOf(MIB)));
-  Object.assign(gateway.client, { upgradePending: [], featureLevel: 5 });
-  expect([refused.status, refused.code]).toEqual([413, 'VALUE_TOO_LARGE']);
-  expect(refused.detail).toMatch(/limit is 327680 bytes.*storage node-2/);
-});
-
-test('a large value may be retried while the level only waits for a process to report', async () => {
-  gateway.client.failing = failure('UNAVAILABLE', 'this needs every process to report its version');
-  Object.assign(gateway.client, {
-    upgradePending: ['storage node-2 (no answer)'],
-    featureLevel: 1,
-  });
-  const refused = problemOf(await gateway.put(`${KEYS}a`, bytesOf(MIB)));
-  Object.assign(gateway.client, { upgradePending: [], featureLevel: 5 });
-  expect(refused).toMatchObject({ code: 'UNAVAILABLE', retryable: true });
-});
-
 /** Sends a body without its length, and returns the status of the answer. */
 function chunked(path: string, body: Uint8Array): Promise<number> {
   return new Promise((resolve, reject) => {

@@ -1,7 +1,6 @@
 /**
  * Reports the logs and storages that answer the leader but make no progress. A "part" is a member's
- * log (its consensus process) or its storage. The monitor uses only data that members already send,
- * so it also covers members on earlier versions.
+ * log (its consensus process) or its storage. The monitor uses only data that members already send.
  *
  * Invariants
  *   1. A log or storage is stuck only if it has lacked committed entries at every check and has not

@@ -94,8 +94,7 @@ const HELLO_TIMEOUT_MS = 500;
  *   any other            0
  *
  * Reusing the field keeps the format compatible, because older builds ignore codes that they do not
- * know. Of the disk codes, releases before 0.4.0 know only `disk-full`, and releases up to
- * 0.5.0 know none about space.
+ * know.
  */
 const DISK_CODES: Readonly<Record<Exclude<DiskState, 'ok'>, number>> = {
   'disk-full': 1,

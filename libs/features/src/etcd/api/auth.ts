@@ -11,14 +11,6 @@ import type { AuthenticateRequest } from './messages.ts';
 import type { EtcdRegistry } from './registry.ts';
 import type { LoginProof } from './tokens.ts';
 
-/**
- * From this feature level on, every gateway accepts tokens that contain a password id instead of
- * the password itself. The id changes with the password, and does not reveal it.
- */
-const PASSWORD_ID_LEVEL = 22;
-/** From this feature level on, every gateway accepts tokens that contain an LDAP session. */
-const LDAP_SESSION_LEVEL = 24;
-
 export function serveAuth(registry: EtcdRegistry): void {
   const { keyspace, tokens } = registry;
   // The store may have users that this gateway does not know yet, so authentication could wrongly
@@ -43,8 +35,7 @@ export function serveAuth(registry: EtcdRegistry): void {
 
 /**
  * Chooses the credential that the encrypted token carries: a password id if the store holds the
- * user's password, or else an LDAP session. While older gateways may not understand these forms,
- * returns `login` itself, which contains the password.
+ * user's password, or else an LDAP session. Without either, returns `login` itself.
  */
 async function proofOf(
   login: AuthenticateRequest,
@@ -53,10 +44,8 @@ async function proofOf(
 ): Promise<LoginProof> {
   // `mapped` is set for a caller who is not a user of the store, and gets roles from groups.
   const { principal, passwordId, mapped } = client.caller;
-  if (passwordId !== undefined) {
-    return client.featureLevel < PASSWORD_ID_LEVEL ? login : { name: principal, passwordId };
-  }
-  if (ldapSessions === undefined || client.featureLevel < LDAP_SESSION_LEVEL) return login;
+  if (passwordId !== undefined) return { name: principal, passwordId };
+  if (ldapSessions === undefined) return login;
   const session = await ldapSessions.open({
     username: mapped?.sourceName ?? principal,
     password: login.password,

@@ -5,10 +5,9 @@
  * Two etcd clients need this. Kubernetes rejects revision 0. Patroni watches from the current
  * revision, and a new or restored store has no event for that revision. Such a store therefore gets
  * a put and a delete in an internal namespace (`ETCD_PORT_NAMESPACE`). A standby cannot write, and
- * serves without them. Calls to the port also wait until the cluster reaches the feature level
- * `ETCD_LEVEL`.
+ * serves without them.
  */
-import { type KvCluster, levelRequirement, LINEARIZABLE } from '@kvstore/cluster-client';
+import { type KvCluster, LINEARIZABLE } from '@kvstore/cluster-client';
 import {
   ETCD_PORT_NAMESPACE,
   failure,
@@ -20,9 +19,6 @@ import {
 import { KvApi } from '@kvstore/service';
 import type { EtcdKeyspace } from './keyspace.ts';
 import { plainPut } from './kv/kv-service.ts';
-
-/** The lowest feature level that supports every command and query that the etcd port uses. */
-export const ETCD_LEVEL = 17;
 
 const PRINCIPAL = 'etcd-port';
 
@@ -40,16 +36,6 @@ export class FirstRevision {
   }
 
   /**
-   * The reason why the port is not ready, while old or missing processes keep the cluster below
-   * `ETCD_LEVEL`.
-   */
-  get notReadyReason(): string | undefined {
-    const { featureLevel, upgradePending } = this.#client;
-    if (featureLevel >= ETCD_LEVEL || upgradePending.length === 0) return undefined;
-    return `etcd's API needs ${levelRequirement(upgradePending)}`;
-  }
-
-  /**
    * Ensures that the first revision exists. Throws `FailureException`, in which case the next call
    * retries.
    */
@@ -62,10 +48,6 @@ export class FirstRevision {
 
   async #ensureFirstRevision(): Promise<void> {
     const { timeoutMsDefault: timeoutMs } = Limits;
-    const { namespace } = this.#keyspace;
-    // The query serves only to wait for `ETCD_LEVEL`, which this kind of query requires. If the
-    // level is not reached, the failure names the processes that are below it.
-    orThrow(await this.#client.query({ kind: 'compaction', namespace }, LINEARIZABLE, timeoutMs));
     // The read must be linearizable. A weaker read could reach a storage that has yet to replay its
     // log, and an existing store would then look new.
     const { result } = orThrow(

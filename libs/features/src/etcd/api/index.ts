@@ -12,7 +12,7 @@ export {
   protobufPieces,
 } from './codec/protobuf.ts';
 export { cancelReasonOf, EtcdErrors, type EtcdStatus, etcdStatusOf } from './errors.ts';
-export { ETCD_LEVEL, FirstRevision } from './first-revision.ts';
+export { FirstRevision } from './first-revision.ts';
 export { EtcdKeyspace, type Leadership } from './keyspace.ts';
 export { CompareTarget, EventType, KeyValue, type RequestOp } from './messages.ts';
 export {

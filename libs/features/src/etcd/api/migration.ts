@@ -6,10 +6,10 @@
  * keeps issuing revisions during the import. A jump drops the store's history, so in a store that
  * is in use it needs the user's consent (`drop_history`).
  */
-import { levelRequirement, LINEARIZABLE, needsUpgrade } from '@kvstore/cluster-client';
+import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { conditionFailed, type Failure, failure, isUnusedStore, orThrow } from '@kvstore/contract';
 import { needsOfWrite, type OperationContext, failureOfRejection } from '@kvstore/service';
-import { LEASE_IMPORT_LEVEL, REVISIONS_AHEAD } from '@kvstore/state-machine';
+import { REVISIONS_AHEAD } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import { SINK_KIND } from '../../feed/apply/index.ts';
 import { REVISIONS_APART } from '../../regions/apply/index.ts';
@@ -43,14 +43,6 @@ export function serveMigration(registry: EtcdRegistry): void {
     );
     const denied = await client.refusalOfNeeds(needs, timeoutMs);
     if (denied !== undefined) return denied;
-    // A low feature level is an obstacle only if some processes (`upgradePending`) keep it from
-    // rising.
-    if (client.featureLevel < LEASE_IMPORT_LEVEL && client.upgradePending.length > 0) {
-      const detail = `An import needs ${levelRequirement(client.upgradePending)}.`;
-      return needsUpgrade(client.upgradePending)
-        ? conditionFailed('upgrade-pending', detail)
-        : failure('UNAVAILABLE', detail);
-    }
     const { currentRevision: storeRevision } = await historyOf(keyspace, context);
     const header = keyspace.header(storeRevision);
     const mustBeUnused = needsJump(request.revision, storeRevision) && !request.drop_history;

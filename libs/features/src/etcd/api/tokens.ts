@@ -11,7 +11,7 @@
  *
  *   User,<password id>,<name>   the id identifies the password that was checked
  *   Ldap,<session as JSON>      a login through LDAP
- *   Basic …                     holds the password; only while older gateways require it
+ *   Basic …                     holds the password, for a login that has neither
  *
  * Invariant: a token never grants more than the user's password did when that password was last
  * checked.

@@ -19,7 +19,6 @@ export const TIMEOUT_MS = 5_000;
 
 /** The sink of a standby. */
 export interface Hold extends Sink {
-  /** Gateways of earlier releases ignore this field, and drop it when they move the cursor. */
   readonly contact?: Contact;
 }
 

@@ -6,7 +6,7 @@
  */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { FailureException, orThrow } from '@kvstore/contract';
-import { type FoundDefinition, MIRRORS_LEVEL } from '@kvstore/state-machine';
+import { type FoundDefinition, LEVEL_FLOOR } from '@kvstore/state-machine';
 import { DEFINITION_KINDS } from '../../apply.ts';
 import { contactsOf, type HoldClient, type NamedContact, TIMEOUT_MS } from './holds.ts';
 
@@ -18,8 +18,7 @@ export async function warningsOfDefinition(
   client: HoldClient,
   definition: FoundDefinition,
 ): Promise<string[]> {
-  // Every standby has at least `MIRRORS_LEVEL`, the level that introduced standbys.
-  if (levelOf(definition) <= MIRRORS_LEVEL) return [];
+  if (levelOf(definition) <= LEVEL_FLOOR) return [];
   try {
     const { result } = orThrow(await client.query({ kind: 'mirror' }, LINEARIZABLE, TIMEOUT_MS));
     const contacts = await contactsOf(client, result.lineage);
@@ -31,13 +30,16 @@ export async function warningsOfDefinition(
 }
 
 /**
- * Returns a warning if one of `definitions` needs a higher feature level than a standby has. The
- * `NamedContact` describes that standby.
+ * Returns a warning if one of `definitions` needs a higher feature level than a standby has, or
+ * if that standby is below the floor.
  */
 export function levelWarning(
   { name, level }: NamedContact,
   definitions: readonly FoundDefinition[],
 ): string | undefined {
+  if (level < LEVEL_FLOOR) {
+    return `The standby ${name} stops copying: it has feature level ${level}, and this store serves mirrors from level ${LEVEL_FLOOR} on. Upgrade the standby.`;
+  }
   // A definition whose build has failed is never sent to a standby, so it cannot stop one.
   const unsupported = definitions.find(
     (each) => phaseOf(each) !== 'failed' && levelOf(each) > level,

@@ -54,7 +54,7 @@ export function unpinIndexCursor(request: Request): string {
 
 /**
  * The request fields that a cursor is bound to, and that must stay the same between pages. The
- * prefix is bound by the position instead, so that gateways of 0.5.0 accept the cursor.
+ * prefix is bound by the position instead.
  */
 function listingOf(request: Request): ListingIdentity {
   const { name, from, to, reverse, revision, eq } = request;

@@ -9,7 +9,6 @@
  * of them. The storage then reports `resumesOutside`, and the search goes on to the next match. If
  * the deadline comes first, the request fails, unless the caller may read the whole index.
  */
-import { needsUpgrade } from '@kvstore/cluster-client';
 import type { ReplyOf, RequestOf } from '@kvstore/api';
 import {
   conditionFailed,
@@ -35,7 +34,6 @@ import {
   revisionOf,
 } from '@kvstore/service';
 import {
-  INDEX_OPTIONS_LEVEL,
   type IndexQuery,
   type IndexResult,
   type IndexSpec,
@@ -55,24 +53,9 @@ export const queryIndex: Handler<'IndexQuery'> = async (request, context) => {
   const { client, timeoutMs } = context;
   const query = queryOf(request);
   const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
-  if (request.count_only) return countMatches(run, query);
-  const isUpgrading = client.featureLevel < INDEX_OPTIONS_LEVEL;
-  if (query.prefix === undefined || !isUpgrading)
-    return readReplyPage(run, query, request, context);
-  // Older storages cannot filter by prefix, so query without it and let `IndexPage` filter. The
-  // client library's collections send a prefix, so a refusal would break them during an upgrade.
-  // Without the prefix, the query needs access to the whole index, so the invariant holds.
-  try {
-    return await readReplyPage(run, { ...query, prefix: undefined }, request, context);
-  } catch (error) {
-    const isDenied =
-      error instanceof FailureException && error.failure.code === 'PERMISSION_DENIED';
-    const isHeldBack =
-      client.featureLevel < INDEX_OPTIONS_LEVEL && needsUpgrade(client.upgradePending);
-    if (!isDenied || isHeldBack) throw error;
-    // A gateway that has just started may not know the level yet. The query with the prefix finds out.
-    return readReplyPage(run, query, request, context);
-  }
+  return request.count_only
+    ? countMatches(run, query)
+    : readReplyPage(run, query, request, context);
 };
 
 async function countMatches(run: QueryRun, query: IndexQuery): Promise<ReplyOf<'IndexQuery'>> {

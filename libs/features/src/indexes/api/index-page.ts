@@ -26,12 +26,7 @@ export class IndexPage {
   readonly next_cursor: string | undefined;
   readonly revision: number;
   readonly #source: Source;
-  /**
-   * The entries of all `parts`, in order, which may include keys outside the request's prefix,
-   * because older storages cannot filter by it.
-   */
-  readonly #unfiltered: readonly Draft<Entry>[];
-  /** The stored form of each entry of `#unfiltered`, at the same position. Built on first use. */
+  /** The stored form of each of `entries`, at the same position. Built on first use. */
   #storedEntries: RangeResult['entries'] | undefined;
   #termReader: TermReader | undefined;
 
@@ -39,9 +34,8 @@ export class IndexPage {
     const { request, query, parts } = source;
     const { at, resumeAt } = parts.at(-1) as RangeResult;
     this.#source = source;
-    this.#unfiltered =
+    this.entries =
       new ListPage(query.namespace, parts, { revision: at.revision }).message().entries ?? [];
-    this.entries = this.#unfiltered.filter(({ key }) => key?.startsWith(request.prefix));
     this.next_cursor = resumeAt && indexCursor(request, at, resumeAt);
     this.revision = at.revision;
   }
@@ -54,8 +48,7 @@ export class IndexPage {
     const { request, query, spec, parts } = this.#source;
     this.#storedEntries ??= parts.flatMap(({ entries }) => entries);
     this.#termReader ??= new TermReader(spec.fields);
-    const place = this.#unfiltered.findIndex((entry) => entry === this.entries[entryIndex]);
-    const stored = this.#storedEntries[place];
+    const stored = this.#storedEntries[entryIndex];
     const terms = stored?.record && this.#termReader.termsOfRecord(stored.record);
     const range = this.#termReader.rangeOf(query);
     // On failure, `rangeOf` returns a message instead.

@@ -7,7 +7,7 @@ import type { ApplyFeature } from '@kvstore/state-machine';
 import { FirstTerms } from './first-terms.ts';
 import { indexKind } from './index-kind.ts';
 import { refusedByIndex } from './index-refusals.ts';
-import { rebuildCreationIndexes, stepIndexes } from './index-steps.ts';
+import { stepIndexes } from './index-steps.ts';
 import { IndexTable } from './index-table.ts';
 import { removalWork, updateWork } from './index-work.ts';
 import { indexStatesOf } from './indexed-key.ts';
@@ -38,9 +38,6 @@ export const indexes: ApplyFeature = {
       // former primary. These builds are marked as "inherited", so that a copied key that violates
       // the index does not fail the build.
       promoted: () => table.inheritBuilds(),
-      startedOver(cause) {
-        if (cause === 'restore-from-files') rebuildCreationIndexes(keyspace);
-      },
       refuseValues: (changes, shouldNameOperation) =>
         keyspace.work.runInterruptibly(() =>
           refusedByIndex(keyspace, changes, shouldNameOperation),

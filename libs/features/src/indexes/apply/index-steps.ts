@@ -26,10 +26,8 @@ import {
   leasedKeyRemovalWork,
   Pause,
   workLimitText,
-  KEPT_CREATION_LEVEL,
 } from '@kvstore/state-machine';
 import { prefixEnd } from '@kvstore/std';
-import { hasCreateRevision, indexId } from './index-definition.ts';
 import { findOtherKeyWithTerm, bytesToMapKey } from './index-refusals.ts';
 import { type KeyRows, rowsNamespace } from './index-rows.ts';
 import type { Index, IndexState } from './index-state.ts';
@@ -80,23 +78,6 @@ export function setIndex(
 ): void {
   const index = keyspace.featureTable(IndexTable).set(id, body, version, keyspace.featureLevel);
   if (index !== undefined) runBuildStep(keyspace, index);
-}
-
-/**
- * Below `KEPT_CREATION_LEVEL`, a restore from files gives every key a new `create_revision` without
- * writing it, so the rows that hold the old one are wrong. Begins a new build of each such index.
- * It takes no step yet, because the keys are read with their new revision only after the restore.
- */
-export function rebuildCreationIndexes(keyspace: Keyspace): void {
-  const { definitions, featureLevel } = keyspace;
-  if (featureLevel >= KEPT_CREATION_LEVEL) return;
-  const indexes = keyspace.featureTable(IndexTable);
-  for (const { namespace, name, body, spec, state } of indexes.all) {
-    if (state.phase === 'failed' || !hasCreateRevision(spec.fields)) continue;
-    const id = indexId(namespace, name);
-    indexes.delete(id);
-    indexes.set(id, body, definitions.set(id, body, definitions.find(id)), featureLevel);
-  }
 }
 
 /**

@@ -6,6 +6,7 @@ import {
   type Command,
   CREATION_INDEX_LEVEL,
   decodeResult,
+  FEATURE_LEVEL,
   INDEXES_LEVEL,
   type Operation,
   RejectCode,
@@ -244,34 +245,20 @@ describe('an index on create_revision', () => {
     expect(stateOf(machine, 'created')?.rows).toBe(4);
   });
 
-  test('keeps its order through a restore from files', () => {
-    machine.run([CREATED, put('c', ''), put('b', ''), put('a', '')]);
-    const start = { revision: revision(5_000_000_000), idBase: 0, logTime: logTimeMs(50_000) };
-    Array.from(startOver(machine.store, APPLY_FEATURES, start));
-    machine.restart();
-    expect(inOrder()).toEqual(['c', 'b', 'a']);
-    machine.run([del('b'), put('b', ''), put('c', '')]);
-    expect(inOrder()).toEqual(['c', 'a', 'b']);
-  });
-
-  test('is built again after each restore from files at level 30, with the revision of that restore', () => {
-    machine = new TestMachine();
-    machine.raise(30);
-    machine.run([CREATED, put('c', ''), put('b', ''), put('brief', '', { ttlMs: 70_000 })]);
-    for (const [first, nowMs, restored] of [
-      [5_000_000_000, 50_000, ['b', 'brief', 'c']],
-      [9_000_000_000, 90_000, ['a', 'b', 'c']],
-    ] as const) {
-      const start = { revision: revision(first), idBase: 0, logTime: logTimeMs(nowMs) };
+  test.each([30, FEATURE_LEVEL])(
+    'keeps its order through a restore from files at level %i',
+    (level) => {
+      machine = new TestMachine();
+      machine.raise(level);
+      machine.run([CREATED, put('c', ''), put('b', ''), put('a', '')]);
+      const start = { revision: revision(5_000_000_000), idBase: 0, logTime: logTimeMs(50_000) };
       Array.from(startOver(machine.store, APPLY_FEATURES, start));
       machine.restart();
-      machine.entry([]);
-      expect(inOrder({ equal: [`${first}`] })).toEqual(restored);
-      machine.run([del('b'), put('b', ''), put('a', '')]);
-      expect(inOrder({ from: `${first + 1}` })).toEqual(nowMs === 50_000 ? ['b', 'a'] : ['b']);
-      expect(inOrder()).toHaveLength(stateOf(machine, 'created')?.rows as number);
-    }
-  });
+      expect(inOrder()).toEqual(['c', 'b', 'a']);
+      machine.run([del('b'), put('b', ''), put('c', '')]);
+      expect(inOrder()).toEqual(['c', 'a', 'b']);
+    },
+  );
 });
 
 const sample = new TestMachine();

@@ -43,13 +43,13 @@ import { mirrorDocument, replacedDocument, withWarnings } from '../worker/mirror
 import { readKnownPeer } from '../worker/mirror/known-peer.ts';
 import type { MirrorLink } from '../worker/mirror/link.ts';
 import { NEW_COPY_POSITION, parsePosition } from '../worker/mirror/position.ts';
-import { roleWarnings } from '../worker/mirror/role-warnings.ts';
 import { demote, follow, readMirrorState, promote, ROLE_WAS_SET } from '../worker/mirror/roles.ts';
 import { sharedRevision } from '../worker/mirror/shared-revision.ts';
 import type { Status } from '../worker/mirror/status.ts';
 import { catchFailure } from '../worker/mirror/store.ts';
 import { differingSettings, type Setting } from '../worker/mirror/uncopied.ts';
 import { PageReservation } from '../worker/source/page-room.ts';
+import { standbyWarnings } from '../worker/source/standby-warnings.ts';
 import { readPage } from '../worker/source/read-page.ts';
 import { planForced, planSwitch, undeliverableSinks } from '../worker/switch/plan.ts';
 import { stopSource } from '../worker/switch/stop-source.ts';
@@ -57,14 +57,8 @@ import { switchOver } from '../worker/switch/switch-over.ts';
 import { PeerlessRegion } from './peerless-region.ts';
 import { regionOf } from './region-worker.ts';
 
-export const status: Handler<'MirrorStatus'> = async (_request, context) => {
-  const readState = () => readMirrorState(context.client, context.timeoutMs);
-  const state = orThrow(await readState());
-  // `checkBeforeStatus` may ask the peer, whose answer can demote this store. If the peer was
-  // asked, read the state again.
-  const hasAskedPeer = await regionOf(context).mirror?.follower.monitor.checkBeforeStatus(state);
-  return mirrorReply(hasAskedPeer === true ? await readState() : state, context);
-};
+export const status: Handler<'MirrorStatus'> = async (_request, context) =>
+  mirrorReply(await readMirrorState(context.client, context.timeoutMs), context);
 
 export const followPeer: Handler<'MirrorFollow'> = async (
   { discard: discards, dry_run: isDryRun },
@@ -261,7 +255,7 @@ async function mirrorReply(
   const lastCommonRevision = await sharedRevision(gateway.client, state);
   // Include an alarm or problem that only this gateway knows, and that the stored state lacks.
   const stateWithProblem = regionOf(context).mirror?.follower.withProblem(state) ?? state;
-  const warnings = await roleWarnings(gateway.client, state);
+  const warnings = await standbyWarnings(gateway.client, state);
   const document = withWarnings(
     mirrorDocument(
       stateWithProblem,

@@ -6,7 +6,6 @@
 import type { KvCluster, Watch, WatchRequest, WatchSink } from '@kvstore/cluster-client';
 import { isFailure, Limits } from '@kvstore/contract';
 import type { FeatureWorker } from '@kvstore/service';
-import { MIRRORS_LEVEL } from '@kvstore/state-machine';
 import { crash } from '@kvstore/std';
 import { ClientDecorator } from './client-decorator.ts';
 import { RoleGate } from './role-gate.ts';
@@ -16,13 +15,10 @@ export class PeerlessRegion extends ClientDecorator implements KvCluster, Featur
   readonly #client: KvCluster;
   readonly #gate: KvCluster;
   readonly #roles: RoleReads;
-  readonly #isAlone: boolean;
   #role: 'unknown' | 'asking' | 'primary' | 'other' = 'unknown';
 
-  /** `isAlone`: no other process works on this store, so none can be too old for the query. */
-  constructor(client: KvCluster, isAlone: boolean) {
+  constructor(client: KvCluster) {
     super(client);
-    this.#isAlone = isAlone;
     this.#roles = new RoleReads(client);
     this.#client = client;
     this.#gate = new RoleGate(client, {
@@ -56,8 +52,6 @@ export class PeerlessRegion extends ClientDecorator implements KvCluster, Featur
 
   #reader(): KvCluster {
     if (this.#role === 'primary') return this.#client;
-    // Below this level every store is a primary, and a cluster cannot be asked for its role.
-    if (!this.#isAlone && this.featureLevel < MIRRORS_LEVEL) return this.#client;
     if (this.#role === 'unknown') this.#readRole().catch(crash);
     return this.#gate;
   }

@@ -24,7 +24,6 @@ import {
   TimeLeft,
 } from '@kvstore/service';
 import type { DefinitionId, FoundDefinition } from '@kvstore/state-machine';
-import { lowestStandbyCursor } from '../../feed/api/index.ts';
 import { SCHEMA_KIND } from '../apply/schema-digests.ts';
 import { type AcceptedSchema, COMPATIBILITIES, type VetTask } from '../worker/task.ts';
 import { SchemaGate } from './schema-gate.ts';
@@ -45,8 +44,6 @@ const ATTEMPTS_MAX = 5;
 const TOO_LARGE = `The schema is too large: the limit is ${SCHEMA_BYTES_MAX / 1024} KiB without white space.`;
 const RULE_NONE_PERSISTS_WARNING =
   'The compatibility rule none also applies to later changes. To skip the comparison for one change only, keep the rule and use force.';
-const OLD_STANDBY_WARNING =
-  'Version 0.2.0 cannot enforce this schema. A standby of that version stops following until it is upgraded, or the schema is replaced.';
 
 /**
  * Reads the stored versions, checks the new schema against the newest one, and stores it. Only a
@@ -101,7 +98,7 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
     const warnings = [
       ...warningsOfPrefix(id.name),
       ...accepted.warnings,
-      ...(await warningsOfChange(newest, next, context)),
+      ...warningsOfChange(newest, next),
     ];
     if (schema === newest?.schema && compatibility === newest.compatibility) {
       return { schema: { ...documentOf(id, newest, versions), warnings } };
@@ -216,22 +213,9 @@ function warningsOfPrefix(prefix: string): readonly string[] {
   ];
 }
 
-async function warningsOfChange(
-  before: SchemaVersion | undefined,
-  next: SchemaVersion,
-  { gateway }: OperationContext,
-): Promise<readonly string[]> {
-  const warnings: string[] = [];
+function warningsOfChange(before: SchemaVersion | undefined, next: SchemaVersion): string[] {
   const hadRule = before !== undefined && before.compatibility !== 'none';
-  if (hadRule && next.compatibility === 'none') warnings.push(RULE_NONE_PERSISTS_WARNING);
-  // Release 0.2.0 enforces only dialect 1 of the schema language. So warn about a newer dialect if
-  // a standby follows this store, because the standby may run that release.
-  const raisesDialect = next.dialect > 1 && (before?.dialect ?? 1) === 1;
-  if (raisesDialect) {
-    const hasStandby = (await lowestStandbyCursor(gateway.client)) !== undefined;
-    if (hasStandby) warnings.push(OLD_STANDBY_WARNING);
-  }
-  return warnings;
+  return hadRule && next.compatibility === 'none' ? [RULE_NONE_PERSISTS_WARNING] : [];
 }
 
 function definitionsOf({ client, principal }: OperationContext): Definitions {

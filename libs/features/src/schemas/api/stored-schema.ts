@@ -3,8 +3,7 @@
  * of up to ten versions of the schema, newest first.
  *
  * Each version has a dialect, which selects the validation rules (`Dialect` in `task.ts`). Only the
- * newest version stores its dialect. Older versions are merely displayed, and a standby running
- * release 0.2.0 could not display them if they had a `dialect` property.
+ * newest version stores its dialect, because older versions are merely displayed.
  */
 import {
   DEFINITION_BYTES_MAX,
@@ -24,7 +23,6 @@ const VERSIONS_MAX = 10;
 const DIALECT_PROPERTIES = {
   1: {},
   2: { dialect: 2 },
-  // Release 0.3.0 ignores `exact`, so it reads this as dialect 2 and compares rounded numbers.
   3: { dialect: 2, exact: true },
 } as const;
 

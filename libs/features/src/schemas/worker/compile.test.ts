@@ -240,25 +240,24 @@ test('unevaluatedProperties does not double the work with each level of a value'
   expect(reads).toBeLessThan(200);
 });
 
-test.each<[Json, number, ...string[]]>([
-  [{ title: 'a', format: 'email', multipleOf: 2, items: { $ref: '#' } }, 1],
-  [{ contentEncoding: 'base64' }, 1, 'the keyword "contentEncoding", at #'],
-  [{ 'x-unit': 's', items: { 'x-unit': 's' } }, 2, 'the keyword "x-unit", at #, #/items'],
+test.each<[Json, ...string[]]>([
+  [{ title: 'a', format: 'email', multipleOf: 2, items: { $ref: '#' } }],
+  [{ contentEncoding: 'base64' }, 'the keyword "contentEncoding", at #'],
+  [{ 'x-unit': 's', items: { 'x-unit': 's' } }, 'the keyword "x-unit", at #, #/items'],
   [
     { discriminator: {}, format: 'ulid' },
-    2,
     'the keyword "discriminator", at #',
     'the format "ulid", at #',
   ],
-  [{ if: { type: 'null' } }, 2, 'if without then or else, at #'],
-  [{ else: false }, 2, 'else without if, at #'],
-  [{ format: 'uuid4' }, 2],
-  [{ pattern: '\\-' }, 2],
-  [{ items: [] }, 2],
-  [{ items: { $id: 'a', items: { $ref: '#' } } }, 2],
-])('%j has dialect %d, and unenforced keywords are reported', (schema, dialect, ...ignored) => {
+  [{ if: { type: 'null' } }, 'if without then or else, at #'],
+  [{ else: false }, 'else without if, at #'],
+  [{ format: 'uuid4' }],
+  [{ pattern: '\\-' }],
+  [{ items: [] }],
+  [{ items: { $id: 'a', items: { $ref: '#' } } }],
+])('the unenforced keywords of %j are reported', (schema, ...ignored) => {
   const warnings = ignored.map((what) => `Not enforced: ${what}.`);
-  expect(vetted(schema)).toMatchObject({ dialect, warnings });
+  expect(vetted(schema)).toMatchObject({ dialect: 2, warnings });
 });
 
 test('keywords beside a $ref of draft 7 are ignored, except in a schema that 0.2.0 has stored', () => {

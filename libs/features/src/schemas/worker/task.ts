@@ -5,10 +5,8 @@ export type Compatibility = (typeof COMPATIBILITIES)[number];
 
 /**
  * The version of the rules by which a stored JSON Schema is interpreted.
- *   1. Release 0.2.0 can enforce the schema. As in that release, keywords next to a `$ref` apply
- *      even in a schema of draft 7.
- *   2. Only later releases can enforce the schema. In a schema of draft 7, keywords next to a
- *      `$ref` are ignored, as that draft requires.
+ *   1. Only in stored data: keywords next to a `$ref` apply even in a schema of draft 7.
+ *   2. In a schema of draft 7, keywords next to a `$ref` are ignored, as that draft requires.
  *   3. Like 2, but integers of 2^53 and above are exact. In a schema of dialect 1 or 2, such
  *      integers may have been stored rounded.
  */

@@ -8,9 +8,8 @@
  */
 import { checkCompatibility } from './compatibility/compatibility.ts';
 import { compile, messageOf } from './compile.ts';
-import { lowestDialect } from './dialect.ts';
 import { type Json, parseStoredSchema, readJson, shortPointer } from './json.ts';
-import { roundLargeIntegers } from './large-integers.ts';
+import { hasLargeInteger, roundLargeIntegers } from './large-integers.ts';
 import { checkSyntax } from './normalize/drafts.ts';
 import { normalize, type Normalized } from './normalize/normalize.ts';
 import type { VetReply, VetTask } from './task.ts';
@@ -37,11 +36,10 @@ export function vet({ schema: text, previous }: Omit<VetTask, 'kind'>): VetReply
       };
     }
     checkSyntax(roundLargeIntegers(read.json));
-    // A new schema is read by the standard rules, with its integers still exact, and stored with
-    // the lowest dialect that fits it.
+    // A new schema is read by the standard rules, with its integers still exact.
     const next = normalize(read.json, STANDARD_DIALECT);
     if (next.refusal !== undefined) return { kind: 'invalid', why: next.refusal };
-    const dialect = lowestDialect(read.json, next);
+    const dialect = hasLargeInteger(read.json) ? EXACT_INTEGERS_DIALECT : STANDARD_DIALECT;
     // Called only as a check: it throws if the schema cannot be compiled.
     compile(next, dialect);
     const compared = schemaToCompare(read.json, next, dialect, previous);

@@ -1261,10 +1261,7 @@ export interface SeriesAppendRequest {
 
 export interface SeriesAppendResponse {
   readonly revision: number;
-  /**
-   * True if `keep_others` was applied; unset if no sample had it. A gateway of version 0.2.0 ignores `keep_others` over
-   * gRPC.
-   */
+  /** True if `keep_others` was applied; unset if no sample had it. */
   readonly kept_others: boolean | undefined;
   /**
    * A warning if a sample's time appears to be in seconds instead of milliseconds. The sample is still stored, with a
@@ -1332,10 +1329,7 @@ export interface SeriesGetResponse {
   readonly revision: number;
   /** The cursor to pass as `cursor` to fetch the next page. Unset on the last page. */
   readonly next_cursor: string | undefined;
-  /**
-   * True if the samples are ordered newest first; unset if oldest first. A gateway of version 0.2.0 ignores `reverse`
-   * over gRPC.
-   */
+  /** True if the samples are ordered newest first; unset if oldest first. */
   readonly reversed: boolean | undefined;
   /** A warning if `from` or `to` appears to be in seconds. The number is still read as milliseconds. */
   readonly warning: string | undefined;
@@ -2074,10 +2068,7 @@ export interface MemberStatus {
    * but makes no progress), or "slow" (its node is still applying one log entry).
    */
   readonly fault: string | undefined;
-  /**
-   * The host name of the machine that runs the member's consensus service, as last reported to this gateway. Unset for
-   * versions before 0.4.0.
-   */
+  /** The host name of the machine that runs the member's consensus service, as last reported to this gateway. */
   readonly host: string | undefined;
 }
 
@@ -2684,10 +2675,7 @@ export interface Backups {
   readonly health: BackupHealth | undefined;
   /** Whether BackupVerifyAll is running. */
   readonly verifying_all: boolean;
-  /**
-   * The times that can be restored from this destination. Unset if the destination cannot be read now, or the backup
-   * service is older than 0.4.0.
-   */
+  /** The times that can be restored from this destination. Unset if the destination cannot be read now. */
   readonly restorable: RestorableTimes | undefined;
   /** The state of the running dry run of a restore, or else of the last one. */
   readonly restore_preview: RestoreState | undefined;
@@ -2880,7 +2868,7 @@ export interface WhoAmIResponse {
   readonly guest: boolean;
   /** The reasons why a permission or a group mapping grants nothing to this caller. */
   readonly warnings: readonly string[];
-  /** The store's current time, by which keys expire. Absent before 0.4.0. */
+  /** The store's current time, by which keys expire. */
   readonly time: number | undefined;
 }
 

@@ -20,17 +20,11 @@ export interface Role {
   readonly name: string;
   /** Permissions without claim placeholders. Unlike in `claim_permissions`, `${` is literal text here. */
   readonly permissions: readonly string[];
-  /**
-   * Permissions with claim placeholders, such as `${sub}`. Gateways of version 0.3.0 and older
-   * ignore this field, and so grant less.
-   */
+  /** Permissions with claim placeholders, such as `${sub}`. */
   readonly claim_permissions?: readonly string[];
-  /**
-   * The permissions with the verb `create`, as they were written. Gateways of version 0.4.0 and
-   * older ignore this field. In the other lists, that verb would make the rules unreadable to them.
-   */
+  /** The permissions with the verb `create`, as they were written. */
   readonly create_permissions?: readonly string[];
-  /** The same for the verb `history`, which gateways of version 0.6.0 do not know. */
+  /** The same for the verb `history`. In the other lists, it would make the rules unreadable to 0.6.0. */
   readonly history_permissions?: readonly string[];
 }
 

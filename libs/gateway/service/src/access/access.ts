@@ -43,6 +43,7 @@ const PROBE: GetRequest = {
   key: Buffer.from('rules'),
   ...LINEARIZABLE,
   atRevision: undefined,
+  isForRules: true,
 };
 
 type RulesClient = Pick<KvCluster, 'get' | 'query' | 'write'>;

@@ -158,7 +158,7 @@ export class KvApi {
     if (refusal === undefined) return this.#send(request, timeoutMs);
     if (refusal.code !== 'VALUE_TOO_LARGE') return Promise.resolve(refusal);
     const send = (reducedRequest: Request) => this.#send(reducedRequest, timeoutMs);
-    return this.values.transact(request, refusal, this.#uploadSteps, send, timeoutMs);
+    return this.values.transact(request, this.#uploadSteps, send, timeoutMs);
   }
 
   /** The value may be up to 16 MiB. A large value is written in chunks. */

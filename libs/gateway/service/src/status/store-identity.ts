@@ -16,8 +16,7 @@ export const STORE_ID_HEADER = 'kv-store-id';
 
 /**
  * The header value of a client that knows no store id yet. The client then learns the ids from the
- * WRONG_STORE reply. While the gateway does not know them either, it serves the request. Gateways
- * of earlier releases ignore the header.
+ * WRONG_STORE reply. While the gateway does not know them either, it serves the request.
  */
 const NONE = 'none';
 const ID = /^[\da-f]{13}$/;

@@ -9,13 +9,7 @@
  * chunks wait. At most 128 uploads and 256 reads of large values run at once. Further requests are
  * refused, and so are those beyond their caller's share. The caller of a read reserves its memory in the `AnswerBudget`.
  */
-import {
-  followUpOptions,
-  type KvCluster,
-  type KvEntry,
-  levelRequirement,
-  needsUpgrade,
-} from '@kvstore/cluster-client';
+import { followUpOptions, type KvCluster, type KvEntry } from '@kvstore/cluster-client';
 import {
   type Failure,
   failure,
@@ -24,7 +18,7 @@ import {
   Limits,
   orThrow,
 } from '@kvstore/contract';
-import { TRANSACTION_UPLOADS_LEVEL, type Outcome, type PutOutcome } from '@kvstore/state-machine';
+import { type Outcome, type PutOutcome } from '@kvstore/state-machine';
 import { crc32c, SharedCount } from '@kvstore/std';
 import {
   LARGE_READS_MAX,
@@ -45,8 +39,6 @@ export const CHUNKS_AT_ONCE = 4;
 /** More than can be sent, so that the slots stay in use while some uploads begin or end. */
 const CHUNKS_OFFERED = 2 * CHUNKS_AT_ONCE;
 const RETRY_AFTER_MS = 1_000;
-/** The first feature level at which values may consist of chunks. */
-const CHUNKS_LEVEL = 5;
 
 /** The bounds that the threads of a gateway share. */
 export interface ValueBounds {
@@ -136,41 +128,31 @@ export class Values {
     }
   }
 
-  async #upload(
+  #upload(
     attributes: PutAttributes,
     { bytes, parts }: IncomingValue,
     steps: UploadSteps,
     timeoutMs: number,
   ): Promise<PutOutcome | Failure> {
-    const outcome = await this.#runUpload(steps, timeoutMs, (uploadContext) =>
+    return this.#runUpload(steps, timeoutMs, (uploadContext) =>
       upload(uploadContext, attributes, parts, bytes),
-    );
-    // UNAVAILABLE may mean that the cluster's feature level does not allow chunks yet.
-    if (!isFailure(outcome) || outcome.code !== 'UNAVAILABLE') return outcome;
-    return (
-      this.#refuseBelowLevel(valueTooLarge(bytes, Limits.inlineBytesMax), CHUNKS_LEVEL) ?? outcome
     );
   }
 
   /**
    * Runs a transaction that is too large for one command, by uploading values of its puts first.
-   * `send` receives the rewritten transaction, which refers to the uploads. `tooLarge` explains the
-   * refusal if the cluster's feature level does not allow such uploads.
+   * `send` receives the rewritten transaction, which refers to the uploads.
    */
   async transact<Request extends TransactionRequest, Done extends Outcome>(
     request: Request,
-    tooLarge: Failure,
     steps: UploadSteps,
     send: (request: Request) => Promise<Done | Failure>,
     timeoutMs: number,
   ): Promise<Done | Failure> {
     const puts = putsToUpload(request);
     if (isFailure(puts)) return puts;
-    return (
-      this.#refuseBelowLevel(tooLarge, TRANSACTION_UPLOADS_LEVEL) ??
-      this.#runUpload(steps, timeoutMs, (uploadContext) =>
-        transactWithUploads(uploadContext, request, puts, send),
-      )
+    return this.#runUpload(steps, timeoutMs, (uploadContext) =>
+      transactWithUploads(uploadContext, request, puts, send),
     );
   }
 
@@ -198,18 +180,6 @@ export class Values {
       this.#uploadCount.add(-1);
       holding.release();
     }
-  }
-
-  /**
-   * Returns VALUE_TOO_LARGE if the request needs feature level `level`, and outdated processes keep
-   * the cluster below it. A process that has only yet to report its version is no reason: the
-   * request then ends as UNAVAILABLE, and may be retried.
-   */
-  #refuseBelowLevel({ detail }: Failure, level: number): Failure | undefined {
-    const { upgradePending: outdatedProcesses, featureLevel } = this.#client;
-    if (featureLevel >= level || !needsUpgrade(outdatedProcesses)) return undefined;
-    const requirement = `Larger ones need ${levelRequirement(outdatedProcesses)}.`;
-    return failure('VALUE_TOO_LARGE', `${detail} ${requirement}`);
   }
 
   /**

@@ -7,27 +7,23 @@
  *   dialer → listener   proof
  *   dialer ← listener   proof
  * With certificates, the socket already uses TLS when the handshake begins. Without them, the four
- * messages are plain text.
- *
+ * messages are plain text, and the sides then start TLS with a pre-shared key, derived from the
+ * secret (`link-encryption.ts`).
  *
  * A proof is a MAC over the first two messages and the TLS channel binding, if any. So nothing can
  * be replayed, reflected or relayed by a third process. During a rotation, a side has two secrets:
  * it signs with the first, and accepts both.
  *
- * The sides also negotiate two features. A side offers them by starting its nonce with a fixed
- * prefix, which an older version takes for random bytes. A feature is used only if both sides offer
- * it:
- *   - Encryption without certificates, which version 0.1 lacks. After the proofs, the sides start
- *     TLS with a pre-shared key, derived from the secret (`link-encryption.ts`).
- *   - A link tag, which versions up to 0.2 lack. Computing a MAC for every frame is costly. Within
- *     TLS, frames can carry this fixed secret value of the connection instead (`link-frames.ts`).
+ * A fixed prefix of each nonce states that its side encrypts. A longer one also offers a link tag:
+ * a secret value of the connection, which frames within TLS carry in place of a costly MAC
+ * (`link-frames.ts`).
  *
  * Invariants
  *   1. The listener sends no MAC before the dialer has authenticated: an attacker gets nothing to
  *      test guesses of the secret against.
  *   2. The handshake ends within `HANDSHAKE_MS`, and buffers at most one short message ("piece")
  *      from an unauthenticated peer.
- *   3. Two sides that can encrypt never agree on plain text: the proofs cover the offers.
+ *   3. No link carries plain text.
  *   4. A wrong proof is answered with `NO_PROOF`, so both sides learn that their secrets differ.
  *      The exception is a listener that belongs to no store yet (`hasNoStore`).
  *   5. Both sides derive the same link tag, or neither has one. A link tag requires TLS, and that
@@ -75,8 +71,6 @@ export interface LinkIdentity {
   readonly localTag?: Uint8Array | undefined;
   /** If set, both sides need a certificate. */
   readonly tls: ReadTls | undefined;
-  /** Whether to refuse a peer that cannot encrypt. True once every member's version can. */
-  readonly refusesPlain: () => boolean;
   /**
    * Returns true while this process belongs to no store yet. A wrong proof then gets no answer (an
    * exception to invariant 4), because `NO_PROOF` would make the dialer conclude that this process
@@ -86,7 +80,6 @@ export interface LinkIdentity {
 }
 
 export interface AuthenticatedLink {
-  /** A `TLSSocket` unless the peer cannot encrypt. */
   readonly socket: Socket;
   readonly frames: LinkFrames;
 }
@@ -125,10 +118,10 @@ export function initiateHandshake(
     channel.send(ownProof.proof);
     const listenerKey = proofs.findMatchingKey('was dialled', await channel.receive());
     if (listenerKey === undefined) throw new LinkError('secret');
-    const linkSocket = needsTlsUpgrade(socket, identity, listenerNonce)
+    const linkSocket = needsTlsUpgrade(socket, listenerNonce)
       ? await encryptDialled(socket, proofs.sessionKey(ownProof.key), channel.closed)
       : socket;
-    const linkTag = agreesOnLinkTag(linkSocket, [nonce, listenerNonce])
+    const linkTag = agreesOnLinkTag([nonce, listenerNonce])
       ? proofs.linkTag(listenerKey)
       : undefined;
     return { socket: linkSocket, frames: linkFrames(identity, linkTag) };
@@ -160,14 +153,13 @@ export function acceptHandshake(
       throw new RefusedCallError('secret', greeting);
     }
     if (!isAddressee) throw new RefusedCallError('name', greeting);
-    // `needsTlsUpgrade` throws if it refuses a plain link, in which case this side's proof is not
-    // sent.
-    const upgradesToTls = needsTlsUpgrade(socket, identity, greeting.nonce);
+    // A peer that cannot encrypt is refused here, before it gets this side's proof.
+    const upgradesToTls = needsTlsUpgrade(socket, greeting.nonce);
     channel.send(proofs.createProof('was dialled').proof);
     const linkSocket = upgradesToTls
       ? await encryptAccepted(socket, proofs.sessionKey(dialerKey), channel.closed)
       : socket;
-    const linkTag = agreesOnLinkTag(linkSocket, [greeting.nonce, listenerNonce])
+    const linkTag = agreesOnLinkTag([greeting.nonce, listenerNonce])
       ? proofs.linkTag(dialerKey)
       : undefined;
     return { ...greeting, socket: linkSocket, frames: linkFrames(identity, linkTag) };
@@ -183,23 +175,15 @@ function offers(nonce: Uint8Array, offer: Buffer): boolean {
   return offer.equals(nonce.subarray(0, offer.length));
 }
 
-function agreesOnLinkTag(socket: Socket, nonces: readonly Uint8Array[]): boolean {
-  return (
-    socket instanceof TLSSocket &&
-    nonces.every((nonce) => offers(nonce, ENCRYPTION_AND_LINK_TAG_OFFER))
-  );
+function agreesOnLinkTag(nonces: readonly Uint8Array[]): boolean {
+  return nonces.every((nonce) => offers(nonce, ENCRYPTION_AND_LINK_TAG_OFFER));
 }
 
-/**
- * Whether TLS with a pre-shared key must be started. False if the socket already uses TLS, or if
- * the peer cannot encrypt and plain text is still allowed. `nonce` is the peer's authenticated
- * nonce.
- */
-function needsTlsUpgrade(socket: Socket, identity: LinkIdentity, nonce: Uint8Array): boolean {
+/** Whether TLS with a pre-shared key must be started. `nonce` is the peer's authenticated nonce. */
+function needsTlsUpgrade(socket: Socket, nonce: Uint8Array): boolean {
   if (socket instanceof TLSSocket) return false;
   if (offers(nonce, ENCRYPTION_OFFER)) return true;
-  if (identity.refusesPlain()) throw new LinkError('plain');
-  return false;
+  throw new LinkError('plain');
 }
 
 type Side = 'dials' | 'was dialled';

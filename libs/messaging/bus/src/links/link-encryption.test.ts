@@ -10,7 +10,7 @@ import { Authority } from '@kvstore/tls/authority';
 import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
 import { dialLink } from './dial-link.ts';
 import type { LinkIdentity } from './handshake.ts';
-import { encodeGreeting, encodeMessage, encodePiece, NONCE_BYTES } from './link-wire.ts';
+import { encodeGreeting, encodePiece, NONCE_BYTES } from './link-wire.ts';
 import {
   HOST,
   identityOf,
@@ -88,7 +88,7 @@ function proofOf(side: string, greeting: Uint8Array, challenge: Uint8Array): Buf
 }
 
 /** The handshake of version 0.1, up to the dialer's proof. */
-async function dialAsRelease(port: number): Promise<Socket> {
+async function dialWithoutOffer(port: number): Promise<Socket> {
   const socket = kept(connect(port, HOST));
   const names = { cluster: 'dev', group: 'g0', lane: LANE, from: 'old', to: 'b' };
   const greeting = encodeGreeting({ nonce: randomBytes(NONCE_BYTES), ...names });
@@ -115,7 +115,6 @@ test('nothing that a link carries can be read on the network', async () => {
   expect(b.bus.counters.received).toBe(1);
   expect(Buffer.concat(seen).includes(MARKER)).toBe(false);
   expect(Buffer.concat(seen).includes(subjectOf('b'))).toBe(false);
-  expect(b.listener.plainPeers).toEqual([]);
   expect(((await dial(port)) as TLSSocket).getProtocol()).toBe('TLSv1.3');
 });
 
@@ -149,28 +148,16 @@ test('a listener that presents a certificate instead of the key gets no link', a
   });
 });
 
-test('a process of version 0.1 dials in plain text, and is reported, until plain text is disallowed', async () => {
-  let isRefused = false;
-  const b = await processes.start('b', { refusesPlain: () => isRefused });
-  const old = await dialAsRelease(b.listener.port);
-  await exchange(old);
-  const message = encodeMessage({ subject: subjectOf('b'), payload: Buffer.from(MARKER) });
-  old.write(Buffer.concat(message));
-  await eventually('it arrives', () => b.texts.includes(MARKER));
-  expect(b.listener.plainPeers).toEqual(['old']);
-  old.destroy();
-  await eventually('it is not named any more', () => b.listener.plainPeers.length === 0);
-
-  isRefused = true;
-  await dialAsRelease(b.listener.port);
+test('a dialer that cannot encrypt is refused', async () => {
+  const b = await processes.start('b');
+  await dialWithoutOffer(b.listener.port);
   await eventually('it is refused', () => b.refusals.length > 0);
   expect(b.refusals).toMatchObject([{ why: 'plain' }]);
 });
 
-test('a process of version 0.1 is dialled in plain text, until plain text is disallowed', async () => {
+test('a listener that cannot encrypt is refused', async () => {
   const port = await listen(
     (socket) => void answerHandshake(socket, () => randomBytes(NONCE_BYTES)).catch(crash),
   );
-  expect(await dial(port)).not.toBeInstanceOf(TLSSocket);
-  await expect(dial(port, { refusesPlain: () => true })).rejects.toMatchObject({ code: 'plain' });
+  await expect(dial(port)).rejects.toMatchObject({ code: 'plain' });
 });

@@ -69,8 +69,6 @@ export class LinkListener {
   /** The open links of the lanes with `hasOneLinkPerPeer`, keyed by lane and name of the peer. */
   readonly #singleLinks = new Map<string, Socket>();
   readonly #sockets = new Set<Socket>();
-  /** Links in plain text, with the name of the peer. */
-  readonly #plainLinks = new Map<Socket, string>();
   #currentTls: NatsTls | undefined;
 
   private constructor({ identity, onRefused = () => undefined }: LinkListenerOptions) {
@@ -97,11 +95,6 @@ export class LinkListener {
   /** The number of open incoming links on the lanes with `hasOneLinkPerPeer`. */
   get incomingLinkCount(): number {
     return this.#singleLinks.size;
-  }
-
-  /** The peers whose links are not encrypted, because their version does not support it. */
-  get plainPeers(): readonly string[] {
-    return [...new Set(this.#plainLinks.values())].toSorted();
   }
 
   /** Starts accepting the messages of a lane. */
@@ -154,10 +147,7 @@ export class LinkListener {
 
   #onConnection(socket: Socket): void {
     this.#sockets.add(socket);
-    socket.on('close', () => {
-      this.#sockets.delete(socket);
-      this.#plainLinks.delete(socket);
-    });
+    socket.on('close', () => this.#sockets.delete(socket));
     socket.on('error', () => undefined);
     // Lets the kernel detect a dead peer without waking this process.
     socket.setKeepAlive(true, 60_000);
@@ -178,7 +168,6 @@ export class LinkListener {
         this.identity,
         isServed,
       );
-      if (!(socket instanceof TLSSocket)) this.#plainLinks.set(socket, from);
       if (this.#lanes.get(lane)?.hasOneLinkPerPeer === true)
         this.#replaceLink(`${lane} ${from}`, socket);
       const link = new ReceivingLink(socket, {

@@ -21,7 +21,6 @@ export function identityOf(name: string, other: Partial<LinkIdentity> = {}): Lin
     name,
     secret,
     tls: undefined,
-    refusesPlain: () => false,
     ...other,
   };
 }

@@ -31,7 +31,6 @@ import {
   revision,
   type Revision,
 } from '@kvstore/std';
-import { KEPT_CREATION_LEVEL } from '../feature-level.ts';
 import {
   KEPT_CREATION_KEY,
   RESET_BY_RESTORE_KEY,
@@ -72,15 +71,9 @@ const NOTHING = new Uint8Array(0);
 /** All that `adjustRecord` needs of the key of a version. */
 const ANY_VERSION_KEY = Uint8Array.of(Space.versions);
 
-export function markRestored(
-  store: OrderedStore,
-  restoreRevision: Revision,
-  featureLevel: number,
-): void {
-  if (featureLevel >= KEPT_CREATION_LEVEL) {
-    const recreatedAt = readRestore(store)?.recreatedAt ?? 0;
-    store.put(KEPT_CREATION_KEY, new ByteWriter(8).u64(recreatedAt).finish());
-  }
+export function markRestored(store: OrderedStore, restoreRevision: Revision): void {
+  const recreatedAt = readRestore(store)?.recreatedAt ?? 0;
+  store.put(KEPT_CREATION_KEY, new ByteWriter(8).u64(recreatedAt).finish());
   store.put(RESTORED_KEY, new ByteWriter(8).u64(restoreRevision).finish());
 }
 

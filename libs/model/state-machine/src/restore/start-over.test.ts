@@ -2,9 +2,15 @@ import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { encodeQuotaLimits, quotaId, QuotaTable } from '@kvstore/features/quotas/apply';
 import { ByteWriter, encodeUtf8, logTimeMs, revision } from '@kvstore/std';
 import { change, definitionsOf } from '../features/definitions.test-support.ts';
-import { FEATURE_LEVEL, KEPT_CREATION_LEVEL, RESTORED_METADATA_LEVEL } from '../feature-level.ts';
+import { FEATURE_LEVEL, LEVEL_FLOOR } from '../feature-level.ts';
 import { del, put, TestMachine, write } from '../machine.test-support.ts';
-import { RESET_BY_RESTORE_KEY, RESTORED_KEY, Space, System } from '../keys/ordered-keys.ts';
+import {
+  KEPT_CREATION_KEY,
+  RESET_BY_RESTORE_KEY,
+  RESTORED_KEY,
+  Space,
+  System,
+} from '../keys/ordered-keys.ts';
 import { RejectCode } from '../outcomes/outcome.ts';
 import { decodeResult } from '../queries/query.ts';
 import { type StartedOver, startOver } from './start-over.ts';
@@ -64,7 +70,7 @@ test('a key has the revision of the restore, and its own version and times, also
   ];
   for (const { first, kept } of restores) {
     expect(restore(first)).toEqual({ keys: 1, expiredKeys: 0, leasedKeys: 0 });
-    const version = { modRevision: first, createRevision: first, ...kept };
+    const version = { modRevision: first, createRevision: 1, ...kept };
     expect(machine.get('a')).toMatchObject(version);
     expect([machine.text('a', first), machine.text('a', 2)]).toEqual(['new', 'compacted']);
     const listing = { entries: [{ record: version }] };
@@ -76,15 +82,16 @@ test('a key has the revision of the restore, and its own version and times, also
       put('a', 'new', { conditions: [{ kind: 'mod-revision-in', revisions: [revision(at)] }] });
     expect(machine.run([ifAt(2), ifAt(first)])).toMatchObject([
       { code: RejectCode.conditionFailed },
-      { revision: first + 1, version: kept.version + 1, createRevision: first },
+      { revision: first + 1, version: kept.version + 1, createRevision: 1 },
     ]);
   }
 });
 
 test('a key keeps its create revision, or the one that a restore of 0.5.0 has given it', () => {
-  machine.raise(KEPT_CREATION_LEVEL - 1);
   machine.run([put('z', '')]);
   restore();
+  machine.store.delete(KEPT_CREATION_KEY);
+  machine.restart();
   machine.raise();
   machine.run([put('m', ''), put('a', ''), put('m', '')]);
   for (const first of [2 * FIRST, 3 * FIRST]) {
@@ -102,6 +109,7 @@ test('a key that a restore of 0.3.0 has reset stays so, also after another resto
   machine.run([put('a', ''), put('a', ''), put('b', ''), put('b', '')], { stamp: 1_000 });
   restore();
   machine.store.delete(RESTORED_KEY);
+  machine.store.delete(KEPT_CREATION_KEY);
   machine.store.put(RESET_BY_RESTORE_KEY, new ByteWriter().u64(FIRST).u64(NOW).finish());
   machine.restart();
   machine.run([put('b', '')], { stamp: NOW + 1 });
@@ -156,8 +164,8 @@ test("the state of the old cluster's clients is removed, and the counters are up
 });
 
 test.each([
-  [24, RESTORED_METADATA_LEVEL],
-  [26, 26],
+  [24, LEVEL_FLOOR],
+  [LEVEL_FLOOR, LEVEL_FLOOR],
   [FEATURE_LEVEL, FEATURE_LEVEL],
 ])('a backup of feature level %i is restored at level %i', (before, after) => {
   machine.raise(before);
@@ -166,9 +174,8 @@ test.each([
 });
 
 test.each([
-  [17, 18],
-  [24, 24],
-  [26, 26],
+  [17, LEVEL_FLOOR],
+  [LEVEL_FLOOR, LEVEL_FLOOR],
   [FEATURE_LEVEL, FEATURE_LEVEL],
 ])('a store of feature level %i is recovered at level %i, with new ids', (before, after) => {
   machine.raise(before);
@@ -182,7 +189,7 @@ test('a store of the first level keeps all history from now on, and takes the ne
   machine.run([put('a', '')], { stamp: 100 * NOW });
   restore();
   expect(machine.machine).toMatchObject({
-    featureLevel: RESTORED_METADATA_LEVEL,
+    featureLevel: LEVEL_FLOOR,
     logTime: NOW,
     retained: { ageMs: 0, revisions: 0, oldest: FIRST },
   });

@@ -17,7 +17,7 @@ import { TrackedStore } from '../dead-ranges/tracked-store.ts';
 import { decodeDefinition } from '../features/definition-table.ts';
 import { ExpiryIndex } from '../expiry/expiry-index.ts';
 import { decodeExpiryKey, ExpiryKind, ExpiryTable } from '../expiry/expiry-keys.ts';
-import { RESTORED_METADATA_LEVEL } from '../feature-level.ts';
+import { LEVEL_FLOOR } from '../feature-level.ts';
 import { readU64 } from '../records/fixed-fields.ts';
 import { Keyspace } from '../keys/keyspace.ts';
 import { LeaseTable } from '../leases/lease-table.ts';
@@ -35,8 +35,6 @@ export interface NewStart {
   /** New ids of sessions, leases and uploads are above this number (`ids.ts`). */
   readonly idBase: number;
   readonly logTime: LogTimeMs;
-  /** The feature level rises to at least this one. */
-  readonly levelMin?: number;
 }
 
 export interface StartedOver {
@@ -62,7 +60,7 @@ const STORE_KEYS_PER_PAGE = 128;
 export function* startOver(
   baseStore: OrderedStore,
   features: readonly ApplyFeature[],
-  { revision: firstRevision, idBase, logTime: now, levelMin = RESTORED_METADATA_LEVEL }: NewStart,
+  { revision: firstRevision, idBase, logTime: now }: NewStart,
 ): Generator<void, StartedOver, void> {
   const state = SystemState.load(baseStore);
   // After an earlier restore, derived data was computed from the adjusted records.
@@ -130,16 +128,15 @@ export function* startOver(
     if (definition.claim !== undefined) definitions.release(definition);
   });
 
-  // The level stays, so the version that made the backup opens the result. Only a level that cannot
-  // read the marker below rises, or one that is below `levelMin`.
-  state.featureLevel = Math.max(state.featureLevel, RESTORED_METADATA_LEVEL, levelMin);
+  // A level from the floor on stays, so the version that made the backup opens the result.
+  state.featureLevel = Math.max(state.featureLevel, LEVEL_FLOOR);
   // The last step jumps to the new ids and the first revision. That drops all history.
   keyspace.skipIdsTo(idBase);
   retention.jumpToRevision(firstRevision);
   retention.setRule(retentionRule);
   keyspace.features.startedOver('restore-from-files');
   // `withRestoredRecords` reads this marker.
-  markRestored(store, firstRevision, state.featureLevel);
+  markRestored(store, firstRevision);
   endStep();
   yield;
   return { keys: state.keys, expiredKeys, leasedKeys };

@@ -39,7 +39,7 @@ export const LOG_ROTATION: LogRotation = { bytes: 16 * 1024 * 1024, files: 4, ch
 
 /**
  * The environment variable with the path of the log that a process appends to and must rotate. The
- * name has no KVSTORE_ prefix, because earlier versions refuse unknown variables with that prefix.
+ * name has no KVSTORE_ prefix, because that prefix is for options.
  */
 export const OWN_LOG_VARIABLE = 'KV_OWN_LOG';
 

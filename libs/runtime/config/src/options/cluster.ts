@@ -2,12 +2,12 @@
 import {
   gatewayUrls,
   host,
-  integer,
   name,
   names,
   natsUrls,
   oneOf,
   optionalRow,
+  optionType,
   path,
   peers,
   port,
@@ -17,7 +17,14 @@ import {
   text,
   inSection,
 } from '@kvstore/options';
-import { FEATURE_LEVEL, LEVEL_LIMIT_MIN } from '@kvstore/state-machine';
+import { FEATURE_LEVEL, LEVEL_FLOOR } from '@kvstore/state-machine';
+
+const levelLimit = optionType(
+  'level',
+  `${LEVEL_FLOOR} to ${FEATURE_LEVEL}: a store of an older release cannot be held, so unset the option, and make a backup for the way back`,
+  (text) =>
+    /^\d+$/.test(text) && +text >= LEVEL_FLOOR && +text <= FEATURE_LEVEL ? +text : undefined,
+);
 
 export const clusterOptions = {
   cluster: row(
@@ -63,8 +70,8 @@ export const clusterOptions = {
   ),
   featureLevelLimit: optionalRow(
     'feature_level_limit',
-    integer('level', LEVEL_LIMIT_MIN, FEATURE_LEVEL),
-    'Holds the feature level at this value, so that you can return to the earlier version after an upgrade: 31 for 0.6.0, 30 for 0.5.0, 26 for 0.4.0. Set it on every node, gateway and backup service. Unset: the level rises once all processes are upgraded.',
+    levelLimit,
+    'Holds the feature level at this value, so that you can return to the previous release after an upgrade: 31 for 0.6.0. A store of an older release cannot be held. Set it on every node, gateway and backup service. Unset: the level rises once all processes are upgraded.',
   ),
   natsUrl: row(
     'nats_url',

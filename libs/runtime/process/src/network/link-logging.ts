@@ -51,8 +51,7 @@ const DIAGNOSES: Readonly<Record<LinkFault, Diagnosis>> = {
     remedy: 'renew the certificate that the log of either process names, or correct the clocks',
   },
   plain: {
-    cause:
-      "the peer's version cannot encrypt links, and this cluster no longer allows unencrypted links",
+    cause: "the peer's version cannot encrypt links",
     remedy: 'upgrade that process',
   },
   taken: {

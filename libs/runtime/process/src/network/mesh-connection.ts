@@ -38,7 +38,6 @@ import { readPeers } from '../files/peers-file.ts';
 import type { ServiceStart } from '../run-service.ts';
 import { stopOn } from '../stop-on.ts';
 import { logMeshEvent } from './link-logging.ts';
-import { PlainLinks } from './plain-links.ts';
 
 const ANY_FREE_PORT = 0;
 const FALLBACK_PORTS_MAX = 100;
@@ -50,8 +49,6 @@ const OTHER_STORE_SUFFIX = 'but belongs to another store or has a different clus
 export interface MeshConnection extends ClusterConnection {
   readonly lanes: Readonly<Record<keyof Lanes, MeshBus>> & { readonly tls: ReadTls | undefined };
   readonly peers: MeshPeers;
-  /** Decides whether unencrypted links are still accepted. */
-  readonly plainLinks: PlainLinks;
   /**
    * The address at which this node listens for links. The host may differ from the one advertised
    * to other nodes.
@@ -90,7 +87,6 @@ export async function connectToMesh(
   const lastKnownOwnEndpoint = knownEndpoints.get(node);
   const { linkHost: host = lastKnownOwnEndpoint?.host ?? config.host } = config;
   const { firstPort, lastPort } = portsToTry(config, lastKnownOwnEndpoint);
-  const plainLinks = await PlainLinks.open(config.dataDir, node);
   const otherStoreAlarm = OtherStoreAlarm.forRegistry(metrics, log);
   const namesExpectedHere = new Set<string>();
   // Handles an incoming link that this node refused. `call` is set for only two kinds of refusal.
@@ -116,7 +112,6 @@ export async function connectToMesh(
       secret,
       localTag,
       tls,
-      plainLinks,
       metrics,
       log,
       onRefused: onIncomingLinkRefused,
@@ -162,7 +157,6 @@ export async function connectToMesh(
     secret,
     metrics,
     peers,
-    plainLinks,
     endpoint: { host, port },
     namesExpectedHere,
     lanes: { ...lanes, tls },

@@ -55,7 +55,6 @@ function optionsOf(node: NodeId, config: Partial<LinksOptions['config']> = {}) {
     localTag: undefined,
     tls: undefined,
     lanes: { data: bus, control: bus },
-    plainLinks: { areRefused: false, peers: () => [] },
     frames: new FrameCodec(identity),
     metrics: new MetricRegistry(),
     log,

@@ -33,7 +33,6 @@ import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { hostPort, isNodeId, type NodeId, parseHostPort, reachableHost } from '@kvstore/std';
 import { logLinkEvent, refusalLogger } from './link-logging.ts';
-import type { PlainLinks } from './plain-links.ts';
 
 export interface LinksOptions {
   readonly config: Pick<Config, 'cluster' | 'host' | 'linkPort' | 'linkHost' | 'linkAddress'>;
@@ -48,8 +47,6 @@ export interface LinksOptions {
   readonly localTag: Uint8Array | undefined;
   /** The cluster's certificates. If undefined, links are encrypted with the cluster secret. */
   readonly tls: ReadTls | undefined;
-  /** Shared state about plain links, the unencrypted links that older versions make. */
-  readonly plainLinks: Pick<PlainLinks, 'areRefused' | 'peers'>;
   readonly lanes: Lanes;
   /** This process's codec, for requests to the others. */
   readonly frames: FrameCodec;
@@ -106,7 +103,7 @@ export async function openLinkListener(
   firstPort: number,
   lastPort = firstPort,
 ): Promise<LinkListener> {
-  const { config, group, node: name, secret, localTag, tls, plainLinks, metrics, log } = options;
+  const { config, group, node: name, secret, localTag, tls, metrics, log } = options;
   const { cluster } = config;
   if (tls !== undefined && tls().own === undefined) {
     const remedy = 'Set nats_tls.cert_file and nats_tls.key_file, or remove link_port.';
@@ -119,7 +116,7 @@ export async function openLinkListener(
   const logRefusal = refusalLogger(log);
   for (let port = firstPort; ; port++) {
     try {
-      const listener = await LinkListener.open({
+      return await LinkListener.open({
         identity: {
           cluster,
           group,
@@ -127,7 +124,6 @@ export async function openLinkListener(
           secret,
           localTag,
           tls,
-          refusesPlain: () => plainLinks.areRefused,
         },
         host,
         port,
@@ -137,9 +133,6 @@ export async function openLinkListener(
           options.onRefused?.(refusal);
         },
       });
-      // Lets the caller list the peers that still use a plain link.
-      plainLinks.peers = () => listener.plainPeers;
-      return listener;
     } catch (error) {
       const isTaken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE';
       if (!isTaken || port >= lastPort) throw listenError(error, 'link_port', host, port);

@@ -22,7 +22,7 @@ import type { QueryOptions } from '@kvstore/cluster-client';
 import { FailureException, isFailure, orThrow } from '@kvstore/contract';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { requireStoreId } from '@kvstore/service';
-import { ACTIVE_LEVEL, type ActiveState } from '@kvstore/state-machine';
+import { type ActiveState } from '@kvstore/state-machine';
 import type { MirrorLink } from '../mirror/link.ts';
 import { ask, refuse } from '../mirror/store.ts';
 import type { CopyTurnParts } from '../mirror/turn.ts';
@@ -160,13 +160,9 @@ export class Exchange {
     await Promise.all(this.#runningPulls.values());
   }
 
-  /**
-   * False if the feature level is too low, or if this store is an edge, which only copies a key
-   * range from its peer.
-   */
+  /** An edge only copies a key range from its peer. */
   get #isSupported(): boolean {
-    const { client, link } = this.#dependencies;
-    return link.edge === undefined && (client.featureLevel ?? 0) >= ACTIVE_LEVEL;
+    return this.#dependencies.link.edge === undefined;
   }
 
   #logProblemChange(previous: ObservedState | undefined, state: ActiveState): void {

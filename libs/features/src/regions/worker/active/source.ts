@@ -19,7 +19,6 @@ import {
   type ActivePosition,
   type ActiveState,
   type RangeQuery,
-  REGION_CHECKS_LEVEL,
   type ResultOf,
   type StoredRecord,
 } from '@kvstore/state-machine';
@@ -135,7 +134,7 @@ async function collectPage(
       if (hasRoom) continue;
     }
     room.finish(bytes);
-    if (needsOffer(client, state, next)) await change(client, namespace, { kind: 'offer' });
+    if (needsOffer(state, next)) await change(client, namespace, { kind: 'offer' });
     return { parts, next: positionText(next), more, time_ms: Date.now() };
   }
 }
@@ -147,10 +146,8 @@ async function collectPage(
  * at 12. The peer would come back with 12, and `checkPairing` would conclude that this store has
  * lost writes. An `offer` prevents that, by raising `offered` to the highest stamp so far.
  */
-function needsOffer(client: MirrorClient, { offered }: ActiveState, next: ActivePosition): boolean {
-  // The first `offer` is made as soon as the feature level allows it.
-  if (offered === undefined) return client.featureLevel >= REGION_CHECKS_LEVEL;
-  return next.stamp > offered;
+function needsOffer({ offered }: ActiveState, next: ActivePosition): boolean {
+  return offered === undefined || next.stamp > offered;
 }
 
 /**

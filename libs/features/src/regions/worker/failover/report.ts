@@ -71,7 +71,6 @@ export function decodeReport(answer: unknown): Report {
   };
   const cluster = reply.cluster ?? '';
   const source = reply.source ?? '';
-  // Gateways before 0.5.0 report neither of these.
   const writes = reply.writes ?? 'ok';
   const revision = reply.revision ?? 0;
   return {

@@ -8,7 +8,7 @@
  */
 import type { KvAdmin, KvCluster, NodeStatus } from '@kvstore/cluster-client';
 import { type Failure, isDirectoryFault, isFailure, SpaceLevel } from '@kvstore/contract';
-import { DEFINITIONS_LEVEL, type WriteRequest } from '@kvstore/state-machine';
+import { LEVEL_FLOOR, type WriteRequest } from '@kvstore/state-machine';
 import { FAILOVER_KIND } from '../../apply/local-kinds.ts';
 
 type Client = Pick<KvCluster, 'write'> & { readonly admin: Pick<KvAdmin, 'status'> };
@@ -22,7 +22,7 @@ const TEST_WRITE: WriteRequest = {
   id: { kind: FAILOVER_KIND, namespace: '', name: 'probe' },
   ifVersion: undefined,
   change: { kind: 'delete' },
-  level: DEFINITIONS_LEVEL,
+  level: LEVEL_FLOOR,
 };
 
 export class WriteProbe {

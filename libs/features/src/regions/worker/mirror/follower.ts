@@ -29,11 +29,11 @@ import { decodeUtf8, encodeUtf8, revision } from '@kvstore/std';
 import { lowestStandbyCursor } from '../../../feed/api/index.ts';
 import { Exchange } from '../active/exchange.ts';
 import { commonRevisionOf } from './divergence.ts';
+import { standbyWarnings } from '../source/standby-warnings.ts';
 import { ageMsOf, isMirror, lagOf, mirrorDocument, withWarnings } from './document.ts';
 import type { MirrorLink } from './link.ts';
 import { moveEdge } from './move-edge.ts';
 import { PeerMonitor } from './peer-monitor.ts';
-import { roleWarnings } from './role-warnings.ts';
 import { writeMirrorAction, follow, isIncomplete, readMirrorState } from './roles.ts';
 import { sharedRevision } from './shared-revision.ts';
 import { ask, catchFailure, TIMEOUT_MS } from './store.ts';
@@ -194,7 +194,7 @@ export class Follower {
         client.logTimeMs,
         lastSharedRevision,
       );
-      const warnings = await roleWarnings(client, state);
+      const warnings = await standbyWarnings(client, state);
       return { mirror: withWarnings(mirror, warnings), active };
     });
   }

@@ -17,9 +17,7 @@ import { requireStoreId } from '@kvstore/service';
 import type { MirrorState } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
 import { REGION_PEER } from '../../apply/local-kinds.ts';
-import type { Status } from './status.ts';
 import { type MirrorClient, ORIGIN, TIMEOUT_MS } from './store.ts';
-import { runsEarlierRelease } from './succession.ts';
 
 interface PeerRecord {
   /** This store's `historyId` when it wrote the record. */
@@ -52,23 +50,6 @@ export async function rememberPeer(
   const stored: PeerRecord = { writer: historyId(requireStoreId(client), state.lineage), peer };
   const body = encodeUtf8(JSON.stringify(stored));
   orThrow(await new Definitions(client, ORIGIN.principal).set(ID, body, undefined, TIMEOUT_MS));
-}
-
-/**
- * `other` is the status of this store's former source. If that source is demoted, records its
- * `turn` (count of role changes). This is needed only if the source runs an earlier release. Later
- * releases send their `turn` while the standby copies.
- */
-export async function rememberDemotion(
-  client: MirrorClient,
-  state: MirrorState,
-  other: Status,
-): Promise<void> {
-  const { role, cluster = '', lineage = 0, turn = 0 } = other;
-  if (role !== 'demoted' || !runsEarlierRelease(other) || state.source !== cluster) return;
-  // A fingerprint identifies the history that was copied. An empty one marks a peer on an earlier
-  // release, which sends none.
-  await rememberPeer(client, state, { cluster, lineage, turn, fingerprint: '' });
 }
 
 /**

@@ -7,8 +7,7 @@
  * alarm while neither region follows the other, unless they are active-active. A store that is
  * already demoted keeps checking: it "yields" to a promoted peer by recording that promotion.
  *
- * One check (`#checkPeer`) has three triggers: the periodic `poll`, the first request after a start,
- * and a status request while the peer may run an earlier release.
+ * One check (`#checkPeer`) has two triggers: the periodic `poll`, and the first request after a start.
  *
  * `turn` is a counter that increases with every role change of a store. A "new store" has no keys,
  * and its `turn` is 0.
@@ -22,13 +21,13 @@ import type { MirrorState } from '@kvstore/state-machine';
 import { manualPage } from '@kvstore/std';
 import { generationOf } from '../../apply/generations.ts';
 import { mirrorDocument } from './document.ts';
-import { readKnownPeer, rememberDemotion, rememberPeer } from './known-peer.ts';
+import { readKnownPeer, rememberPeer } from './known-peer.ts';
 import type { MirrorLink } from './link.ts';
 import { isNewStore, findRecreatedRegion } from './replacement.ts';
 import { demote, peerStatus } from './roles.ts';
 import type { Status } from './status.ts';
 import { ask, catchFailure, type MirrorClient, TIMEOUT_MS } from './store.ts';
-import { runsEarlierRelease, mustYield } from './succession.ts';
+import { mustYield } from './succession.ts';
 import { lastRevisionCopiedBy } from './uncopied.ts';
 
 interface Parts {
@@ -67,8 +66,6 @@ const ASK_PEER_MS = 2_000;
  * of the next.
  */
 const CONFIRMATION_VALID_MS = 3 * ASK_PEER_MS;
-/** How long `checkBeforeStatus` may delay a reply. The peer waits longer than this for it. */
-const STATUS_WAIT_MS = 1_500;
 
 export class PeerMonitor {
   readonly #parts: Parts;
@@ -78,7 +75,6 @@ export class PeerMonitor {
   #runningCheck: Promise<Failure | void> | undefined;
   /** Consecutive requests without an answer. Each goes to the next address. */
   #unansweredCount = 0;
-  #isPeerOnLaterRelease = false;
   /**
    * The last check of the peer that gave this store no reason to step down: the store's turn at
    * that check, and when the check began.
@@ -137,32 +133,6 @@ export class PeerMonitor {
       await this.#startOrJoinCheck(state);
   }
 
-  /**
-   * Keeps both regions from stepping down at once. Called before this store reports its status.
-   *
-   * The risk arises if this store is a promoted standby, and its former primary runs an earlier
-   * release. That release steps down as soon as this store reports the primary role. If this store
-   * then found that it must step down too, no primary would be left. So this store asks the peer,
-   * and steps down if necessary, before it reports its role.
-   *
-   * Returns whether the peer was asked. Throws `FailureException`.
-   */
-  async checkBeforeStatus(state: MirrorState): Promise<boolean> {
-    // `source` is the cluster that this store used to follow.
-    const isPromotedStandby = state.role === 'primary' && state.source !== '';
-    if (!isPromotedStandby || this.#isPeerOnLaterRelease) return false;
-    // A fingerprint identifies the history copied from the peer. An earlier release sends none, so
-    // a non-empty one rules that release out.
-    const knownPeer = await readKnownPeer(this.#parts.client, state);
-    const mayRunEarlierRelease = knownPeer?.fingerprint === '';
-    if (!mayRunEarlierRelease) return false;
-    await Promise.race([
-      this.#startOrJoinCheck(state),
-      delay(STATUS_WAIT_MS, undefined, { ref: false }),
-    ]);
-    return true;
-  }
-
   async #confirmRole(): Promise<Failure | undefined> {
     const { client, link } = this.#parts;
     // An edge only mirrors a key range of its source, and is not one of two paired regions.
@@ -208,10 +178,6 @@ export class PeerMonitor {
       return;
     }
     this.#unansweredCount = 0;
-    this.#isPeerOnLaterRelease = !runsEarlierRelease(peerReply);
-    // This has an effect only if the peer is this store's former source, runs an earlier release,
-    // and is now demoted. The peer's turn is then recorded.
-    await rememberDemotion(client, state, peerReply);
 
     const recreated = await this.#recreatedRegion(peerReply, state);
     if (recreated === 'own') {

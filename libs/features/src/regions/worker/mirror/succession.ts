@@ -12,13 +12,8 @@
  * the other as a standby, or if it was demoted in favour of the other. Having followed is not
  * enough if the other is "reinstated": demoted, and then promoted again.
  *
- * Invariants
- *   1. Region A yields to region B only if B's promotion is known to be the later one: B knew of
- *      A's promotion, and A did not know of B's. So at most one region yields.
- *   2. If A runs an earlier release, it ignores invariant 1, and yields whenever its former standby
- *      B reports the primary role. To keep both from yielding, B normally stays the primary.
- *   3. The exception is when B has seen A demoted, which proves that A's promotion is the later
- *      one. B then yields before it reports its own role (`PeerMonitor.checkBeforeStatus`).
+ * Invariant: region A yields to region B only if B's promotion is known to be the later one: B knew
+ * of A's promotion, and A did not know of B's. So at most one region yields.
  */
 import type { Status } from './status.ts';
 
@@ -41,21 +36,10 @@ function knewOfPromotion(region: Status, other: Status): boolean {
   const seenTurn = knownTurn(region, other);
   const hasSeenCurrentTurn = seenTurn !== undefined && seenTurn >= (other.turn ?? 0);
   if (hasSeenCurrentTurn) return true;
-  if (isSuccessor(region, other)) return knewByFollowing(region, other);
+  // A reinstated source may have been promoted after the standby stopped following it.
+  if (isSuccessor(region, other)) return !isReinstated(other);
   if (isSuccessor(other, region)) return knewByHandingOver(region, other);
   return false;
-}
-
-/**
- * A standby knows that its source is the primary. But a reinstated source has a newer promotion,
- * which may have come after the standby stopped following it.
- */
-function knewByFollowing(formerStandby: Status, source: Status): boolean {
-  if (!isReinstated(source)) return true;
-  // The newer promotion was at `changed_revision`. For a standby on an earlier release, having
-  // copied past that revision counts as knowing of it.
-  const hasCopiedPastPromotion = (formerStandby.cursor ?? 0) > (source.changed_revision ?? 0);
-  return runsEarlierRelease(formerStandby) && hasCopiedPastPromotion;
 }
 
 /**
@@ -67,11 +51,8 @@ function knewByHandingOver(source: Status, formerStandby: Status): boolean {
   if (recordedTurn === undefined) return false;
   // On a primary, only a forced promotion sets `lost_from`.
   const wasPlannedSwitch = formerStandby.lost_from === undefined;
-  // The turn of a source on an earlier release is recorded only when it is seen demoted. So for
-  // such a source, `recordedTurn` itself proves the demotion.
-  const wasDemoted = wasPlannedSwitch || runsEarlierRelease(source);
   const hasChangedRoleSince = (source.turn ?? 0) > recordedTurn;
-  return wasDemoted && hasChangedRoleSince;
+  return wasPlannedSwitch && hasChangedRoleSince;
 }
 
 /**
@@ -90,12 +71,4 @@ function knownTurn({ known_peer: known }: Status, other: Status): number | undef
  */
 function isReinstated({ source, turn = 0 }: Status): boolean {
   return source === undefined && turn > 0;
-}
-
-/**
- * Whether the region runs a release that lacks invariant 1. Such a release does not report
- * `changed_revision`.
- */
-export function runsEarlierRelease(status: Status): boolean {
-  return status.changed_revision === undefined;
 }

@@ -42,7 +42,6 @@ import {
   RejectCode,
 } from '@kvstore/state-machine';
 import { compareBytes, decodeUtf8, revision } from '@kvstore/std';
-import { lostOrderWarnings } from './creation-order.ts';
 import { rememberDivergence } from './divergence.ts';
 import { readKnownPeer, rememberPeer } from './known-peer.ts';
 import { partsOf } from './parts.ts';
@@ -119,8 +118,6 @@ export class CopyTurn {
   #appliedRevision: number;
   #acknowledgedAtMs = -Infinity;
   #fingerprint = '';
-  /** The feature level at which a full copy has begun, until `#warnOfLostOrder` has checked it. */
-  #levelOfCopy: number | undefined;
   /** The `KnownPeer` record that was last stored for the source. */
   #knownSource: KnownPeer | undefined;
 
@@ -193,18 +190,7 @@ export class CopyTurn {
         : this.#fetch(position, page.more ? 0 : BATCH_DELAY_MS);
       await this.#storeSourceInfo(page.turn);
       await this.#apply(page);
-      if (!page.more) await this.#warnOfLostOrder();
     }
-  }
-
-  /** The status has this warning only while the level is too low, so the log keeps a record. */
-  async #warnOfLostOrder(): Promise<void> {
-    const hasDefinitions = this.#settingsDigest !== '';
-    if (this.#levelOfCopy === undefined || !hasDefinitions) return;
-    const { client, log } = this.#dependencies;
-    for (const warning of await lostOrderWarnings(client, this.#levelOfCopy))
-      log.event('warn', warning);
-    this.#levelOfCopy = undefined;
   }
 
   /**
@@ -246,7 +232,6 @@ export class CopyTurn {
     const isAcknowledgementDue =
       this.#settingsDigest === '' || performance.now() - this.#acknowledgedAtMs >= ACKNOWLEDGE_MS;
     const askedAt = client.logTimeMs;
-    if (position === NEW_COPY_POSITION) this.#levelOfCopy = client.featureLevel;
     const fields = {
       mirror: requireStoreId(client),
       source,

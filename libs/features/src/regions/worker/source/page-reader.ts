@@ -19,12 +19,7 @@
  * full copy omits them, and a later write of one is sent as a deletion.
  */
 import { failure, FailureException, Limits } from '@kvstore/contract';
-import {
-  type Change,
-  type ChangesResult,
-  KEPT_CREATION_LEVEL,
-  type StoredRecord,
-} from '@kvstore/state-machine';
+import { type Change, type ChangesResult, type StoredRecord } from '@kvstore/state-machine';
 import { encodeUtf8, type Revision, sharesPrefix } from '@kvstore/std';
 import { Parts } from '../mirror/parts.ts';
 import { COPY_END_PLACE, type Position } from '../mirror/position.ts';
@@ -66,8 +61,6 @@ export class PageReader {
   readonly #reservation: PageReservation;
   readonly #namespace: string;
   readonly #prefix: Uint8Array;
-  /** Whether the mirror can take the create revisions of the keys of a full copy. */
-  readonly #keepsCreation: boolean;
   readonly #endMs = performance.now() + PAGE_READ_MS_MAX;
   /** The last revision that a 'commit' item has reported to the mirror as complete. */
   #lastReportedRevision = 0;
@@ -77,13 +70,7 @@ export class PageReader {
    */
   #needsCommitItem = true;
 
-  constructor(
-    client: MirrorClient,
-    { namespace, prefix }: Range,
-    room: PageReservation,
-    mirrorLevel: number,
-  ) {
-    this.#keepsCreation = mirrorLevel >= KEPT_CREATION_LEVEL;
+  constructor(client: MirrorClient, { namespace, prefix }: Range, room: PageReservation) {
     this.#reservation = room;
     this.#client = client;
     this.#namespace = namespace;
@@ -255,9 +242,7 @@ export class PageReader {
     for (const { key, record } of entries) {
       if (record === undefined || record.lease !== undefined) continue;
       // A full copy comes in the order of the keys, so it has to state the order of their creation.
-      const copied = this.#keepsCreation
-        ? { ...record, keptCreateRevision: record.createRevision }
-        : record;
+      const copied = { ...record, keptCreateRevision: record.createRevision };
       const nextChunk = await this.#addChange({ namespace, key, record: copied }, chunk);
       if (nextChunk !== undefined) return recordProgress(placeOf(namespace, key), nextChunk);
       // A mirror buffers only one large value at a time. A 'copied' item makes the mirror write

@@ -27,11 +27,7 @@ import type { Draft, MirrorReadResponse, RequestOf } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { conditionFailed, FailureException, orThrow } from '@kvstore/contract';
 import { requireStoreId } from '@kvstore/service';
-import {
-  type FoundDefinition,
-  type MirrorState,
-  REGION_CHECKS_LEVEL,
-} from '@kvstore/state-machine';
+import { type FoundDefinition, type MirrorState, LEVEL_FLOOR } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import { phaseOf, type Sink } from '../../../feed/api/index.ts';
 import { DEFINITION_KINDS } from '../../../apply.ts';
@@ -87,10 +83,16 @@ export async function readPage(
   // A mirror that does not follow any store yet leaves `source` empty.
   if (request.source === '')
     return { ...sourceFields, ...(await handshakeReply(client, request, state, isStandby)) };
+  if (request.level < LEVEL_FLOOR) {
+    refuse(
+      'upgrade-pending',
+      `The mirror has feature level ${request.level}, and the source serves mirrors from level ${LEVEL_FLOOR} on: upgrade the mirror.`,
+    );
+  }
   // If the mirror is a standby, these details are stored in its hold.
   const contact = { lineage: state.lineage, level: request.level };
   const standby = { cluster: request.mirror, owner, contact };
-  const reader = new PageReader(client, range, room, request.level);
+  const reader = new PageReader(client, range, room);
   const startsCopy = request.position === NEW_COPY_POSITION;
   const from = startsCopy
     ? reader.beginCopy(await revisionForNewCopy(client, state, currentRevision))
@@ -133,9 +135,9 @@ export async function readPage(
   const readyDefinitions = definitions.filter((each) => phaseOf(each) === 'ready');
   const isBuilding = definitions.some((each) => phaseOf(each) === 'building');
   const settings = checksSettings && (await settingsIfChanged(client, request, readyDefinitions));
-  const fingerprint = needsFingerprint(client, request, next.revision)
-    ? await fingerprintAt(client, next.revision)
-    : undefined;
+  // A fingerprint begins with its revision.
+  const hasFingerprint = request.fingerprint.startsWith(`${next.revision}.`);
+  const fingerprint = hasFingerprint ? undefined : await fingerprintAt(client, next.revision);
   const stateAfterRead = await ask(client, { kind: 'mirror' });
   checkIsExpectedSource(requireStoreId(client), stateAfterRead, request);
   // `access` is the revision of the access rules. Send the rules only if the standby has another
@@ -155,15 +157,6 @@ export async function readPage(
     // The `turn` tells the standby which demotion is meant.
     drained: isDrained ? state.turn : 0,
   };
-}
-
-/**
- * Whether the mirror lacks the fingerprint for `revision`. A fingerprint begins with its revision.
- */
-function needsFingerprint(client: MirrorClient, request: Request, revision: number): boolean {
-  // Gateways of earlier releases would refuse a request with a fingerprint.
-  const isSupported = client.featureLevel >= REGION_CHECKS_LEVEL;
-  return isSupported && !request.fingerprint.startsWith(`${revision}.`);
 }
 
 function isInFullCopy({ place }: { readonly place: string }): boolean {

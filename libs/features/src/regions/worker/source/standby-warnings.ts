@@ -2,11 +2,16 @@
  * Warns on a primary about standbys that cannot copy it. What the primary knows about one standby
  * is called a contact.
  */
+import type { MirrorState } from '@kvstore/state-machine';
 import { contactsOf, levelWarning, type NamedContact } from '../../../feed/api/index.ts';
 import { type MirrorClient, sharedDefinitions } from '../mirror/store.ts';
 
-/** The warnings for the status of a primary. Throws `FailureException`. */
-export async function standbyWarnings(client: MirrorClient, lineage: number): Promise<string[]> {
+/** The warnings for the mirror status. Only a primary has any. Throws `FailureException`. */
+export async function standbyWarnings(
+  client: MirrorClient,
+  { role, lineage }: MirrorState,
+): Promise<string[]> {
+  if (role !== 'primary') return [];
   const contacts = await contactsOf(client, lineage);
   const hasOlderStandby = contacts.some(({ level }) => level < client.featureLevel);
   const definitions = hasOlderStandby ? await sharedDefinitions(client) : [];

@@ -18,7 +18,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Sink } from '@kvstore/api';
 import { conditionFailed, type Failure, failure, isFailure, orThrow } from '@kvstore/contract';
 import type { MirrorState } from '@kvstore/state-machine';
-import { rememberDemotion } from '../mirror/known-peer.ts';
 import type { Peer } from '../mirror/peer.ts';
 import { peerStatus, promote } from '../mirror/roles.ts';
 import { ask, catchFailure, type MirrorClient, refuse, TIMEOUT_MS } from '../mirror/store.ts';
@@ -163,10 +162,7 @@ async function takeOver(
   // `turn` rises with every role change of the source, so its value identifies this demotion. This
   // store sets `drained` in its mirror state to the same value once it has copied all of the
   // source's writes.
-  const { turn: demotionTurn = 0 } = demotedStatus;
-  // A primary that runs an earlier release does not report the revision at which it was demoted.
-  const lastRevision =
-    demotedStatus.changed_revision ?? revisionAtListing(await fetchPeerSinks(peer));
+  const { turn: demotionTurn = 0, changed_revision: lastRevision = 0 } = demotedStatus;
   // The primary's sinks, as the last poll below found them.
   let sinks: readonly Sink[] = [];
   const remaining = await obstaclesLeftAfterWaiting(async () => {
@@ -183,8 +179,6 @@ async function takeOver(
   const promoted = orThrow(
     await promote(client, { kind: 'drained', turn: demotionTurn }, TIMEOUT_MS),
   );
-  // If this fails, the `PeerMonitor` records the demotion later.
-  await catchFailure(() => rememberDemotion(client, promoted, demotedStatus));
   // The time arrives as a string in JSON.
   const demotedAt = new Date(demotedStatus.changed_at ?? 0).getTime();
   return {

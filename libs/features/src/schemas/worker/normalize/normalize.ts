@@ -36,11 +36,6 @@ export interface Normalized extends NormalForm {
    * when it is submitted. If it is already stored, it is still enforced, without that part.
    */
   readonly refusal: string | undefined;
-  /**
-   * Whether the schema has references that dialect 1 does not support or interprets differently.
-   * Dialect 1 is the set of rules by which release 0.2.0 interpreted schemas.
-   */
-  readonly hasNewReferences: boolean;
 }
 
 /**
@@ -82,7 +77,6 @@ class Normalizer implements Normalized {
   readonly definitions = new Map<string, Subschema>();
   readonly ignored = new Map<string, Set<string>>();
   refusal: string | undefined;
-  hasNewReferences = false;
   readonly #dialect: Dialect;
   readonly #references: References;
   readonly #hasUnevaluated: boolean;
@@ -174,11 +168,6 @@ class Normalizer implements Normalized {
     if (typeof uri !== 'string')
       throw new UnusableSchema(`${shortPointer(pointer)} must be string`);
     const isDynamic = keyword === '$dynamicRef';
-    // A subschema with its own `$id` is a separate resource.
-    const isInRootResource = parent.resource === this.#references.root.resource;
-    const isJsonPointer = uri === '#' || uri.startsWith('#/');
-    const isSupportedByDialect1 = !isDynamic && isInRootResource && isJsonPointer;
-    if (!isSupportedByDialect1) this.hasNewReferences = true;
     const target = this.#references.resolve(uri, parent, isDynamic ? scope : undefined);
     return this.#referenceTo(target, scope);
   }
@@ -208,7 +197,7 @@ class Normalizer implements Normalized {
     schema: JsonObject,
   ): readonly string[] {
     const enforced: string[] = [];
-    // Draft 7 ignores the siblings of `$ref`. Dialect 1 enforces them anyway, as release 0.2.0 did.
+    // Draft 7 ignores the siblings of `$ref`. Dialect 1 enforces them anyway.
     const ignoresRefSiblings = draft === '7' && '$ref' in schema && this.#dialect !== 1;
     for (const keyword of Object.keys(schema)) {
       const treatment = treatmentOf(keyword, schema, draft);
@@ -219,7 +208,6 @@ class Normalizer implements Normalized {
       if (treatment.kind !== 'enforced') continue;
       if (ignoresRefSiblings && keyword !== '$ref') {
         this.#recordIgnored(`${keyword} beside $ref in draft 7`, pointer);
-        this.hasNewReferences = true;
       } else enforced.push(keyword);
     }
     const isLoneIf = 'if' in schema && !('then' in schema) && !('else' in schema);

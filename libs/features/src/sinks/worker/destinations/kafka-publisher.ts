@@ -144,7 +144,7 @@ async function describeTopic(
   return metadata;
 }
 
-/** Gateways of 0.5.0 compare this text as it is. */
+/** Sinks store this text, so its form must not change. */
 function receiverIdOf({ id, topics }: ClusterMetadata, topic: string): string {
   return `${id}/${topics.get(topic)?.id}`;
 }

@@ -34,7 +34,6 @@ import {
   type DefinitionKinds,
   type IndexResult,
   type LeaseResult,
-  MIRRORS_LEVEL,
   type NamespacesResult,
   type Query,
   type ReadPoint,
@@ -336,11 +335,10 @@ export class GuardedClient implements KvCluster, ShareHolder {
 
   /**
    * Whether the user's read-only transactions stay out of the log, because it may write no key of
-   * the namespace. Below `MIRRORS_LEVEL`, storages cannot be asked for the role of the store.
+   * the namespace.
    */
   #skipsLog(user: KnownUser, { namespace }: Transaction): boolean {
-    const mayWrite = allows(user, { service: 'kvstore', verb: 'write', namespace, keys: 'some' });
-    return !mayWrite && this.#client.featureLevel >= MIRRORS_LEVEL;
+    return !allows(user, { service: 'kvstore', verb: 'write', namespace, keys: 'some' });
   }
 
   /** Answers an authorized transaction as a read. */

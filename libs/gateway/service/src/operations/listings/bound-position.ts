@@ -1,14 +1,11 @@
 /**
- * Binds the position of a cursor to a request field that the digest of 0.5.0 leaves out. A gateway
- * of that release refuses any other digest or layout, but takes any bytes as the key to resume at.
- * So the binding is a suffix of that key, chosen to keep its place among the stored keys:
+ * Binds the position of a cursor to a request field that its digest leaves out. The binding is a
+ * suffix of the key to resume at:
  *
  *   before a key   key with its last byte lowered by 1 · FF FF FF FF · "for:" · 8-byte hash
  *   after a key    key · 00 · 00 00 00 00 · "for:" · 8-byte hash
  *
- * Later gateways check the hash and restore the exact position. For 0.5.0 the two differ only by
- * keys that are not UTF-8, or that extend the key by zero bytes. A position without the suffix is
- * accepted as it is, because 0.5.0 may have issued it.
+ * The gateway that gets the cursor checks the hash, and restores the exact position.
  */
 import { hash } from 'node:crypto';
 import { invalidCursorError } from './cursor.ts';
