@@ -18,19 +18,26 @@ replace() {
   docker compose up --no-recreate --no-build --detach --wait "$1"
 }
 
+node_of() {
+  docker compose config "$1" | sed -n 's/^ *KVSTORE_NODE_ID: //p'
+}
+
 # Fails unless the cluster can go on without the node of this service.
 can_stop() {
-  node=$(docker compose config "$1" | sed -n 's/^ *KVSTORE_NODE_ID: //p')
   docker compose exec -T ${KVSTORE_USER:+--env KVSTORE_USER --env KVSTORE_PASSWORD} init \
-    kvstore member can-stop "$node" --wait "${CAN_STOP_WAIT-5m}" </dev/null
+    kvstore member can-stop "$(node_of "$1")" --wait "${CAN_STOP_WAIT-5m}" </dev/null
 }
+
+# The new image refuses a store that is too old for a rolling upgrade, before any container is replaced.
+docker compose run --rm --no-deps --build -T ${KVSTORE_USER:+--env KVSTORE_USER --env KVSTORE_PASSWORD} --entrypoint kvstore init \
+  member can-stop "$(node_of "$(matching '^consensus-' | head -n 1)")" --wait "${CAN_STOP_WAIT-5m}" </dev/null
 
 # The services that exit are replaced as well, or the next `up` would restart all that depends on them.
 docker compose up --exit-code-from secrets secrets
 for service in $(matching '^(certificates|backups-folder)$'); do
   docker compose rm --force "$service"
 done
-# `init` comes before the members, because it has the `kvstore` that asks, and that of 0.3.0 lacks the command.
+# `init` comes before the members, because it has the `kvstore` that asks.
 for service in $(matching '^nats-') init; do
   replace "$service"
 done

@@ -98,10 +98,8 @@ export class ChartResources implements Resources {
     });
   }
 
-  async evictPod(pod: ObjectState): Promise<void> {
-    // Fall back to deleting the pod: this image may run under an older chart, whose Role allows
-    // deletion but not eviction.
-    if ((await this.#api.evict(pod)) === 'forbidden') await this.deletePod(pod);
+  evictPod(pod: ObjectState): Promise<void> {
+    return this.#api.evict(pod);
   }
 
   deletePod(pod: ObjectState): Promise<void> {

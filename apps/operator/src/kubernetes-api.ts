@@ -89,14 +89,14 @@ export class KubernetesApi {
   }
 
   /**
-   * Deletes the pod if its disruption budget allows that. Returns 'forbidden' if the operator lacks
-   * the permission to evict. Rejects with `BudgetError` or `ConflictError`.
+   * Deletes the pod if its disruption budget allows that.
+   * Rejects with `BudgetError` or `ConflictError`.
    *
    * There is no precondition on `resourceVersion`, which changes with every update of the pod's
    * status. Such a precondition would often fail, and Kubernetes would still count the failed
    * eviction against the disruption budget.
    */
-  async evict({ name, uid }: ObjectState): Promise<'evicted' | 'forbidden'> {
+  async evict({ name, uid }: ObjectState): Promise<void> {
     try {
       await this.#request('POST', 'pods', `${name}/eviction`, {
         apiVersion: 'policy/v1',
@@ -104,10 +104,8 @@ export class KubernetesApi {
         metadata: { name },
         deleteOptions: { preconditions: { uid } },
       });
-      return 'evicted';
     } catch (error) {
       const status = error instanceof StatusError ? error.status : undefined;
-      if (status === 403) return 'forbidden';
       // Kubernetes answers 429 if the disruption budget forbids the eviction.
       if (status !== 429) throw error;
       throw new BudgetError(`Waiting until the disruption budget allows a restart of ${name}.`);

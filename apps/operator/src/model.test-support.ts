@@ -50,6 +50,7 @@ export class Model {
   isDraining = false;
   /** The store's reasons against stopping any node. */
   objections: readonly string[] = [];
+  tooOld: string | undefined;
   stored: StoredRoster;
   readonly pods: (Pod | undefined)[] = [];
   readonly claims: (Stored | undefined)[] = [];
@@ -178,6 +179,10 @@ export class Model {
       isUp: !!this.#podOf(node),
     }));
     return { kind: 'members', clusterId: this.clusterId, leader: this.leader, members };
+  }
+
+  upgradeObstacle(): string | undefined {
+    return this.tooOld;
   }
 
   reasonsNotToStop(): readonly string[] {

@@ -73,6 +73,7 @@ export interface Waiting {
     | 'AccessDenied'
     | 'UnknownMember'
     | 'OtherCluster'
+    | 'StoreTooOld'
     | 'RequestFailed';
   readonly message: string;
 }

@@ -202,3 +202,11 @@ test('no pod is evicted while the store says that its node may not be stopped', 
   model.objections = [];
   expect(await settle(model)).toEqual({ kind: 'done' });
 });
+
+test('the upgrade of a store below the floor does not begin', async () => {
+  const model = await clusterOf(2);
+  model.tooOld = 'The store has feature level 26.';
+  model.image++;
+  expect(await settle(model)).toMatchObject({ reason: 'StoreTooOld' });
+  expect(model.effects).toEqual([]);
+});

@@ -44,6 +44,8 @@ export interface StoredRoster {
 /** The store's membership API. Every change is idempotent. */
 export interface Store {
   read(): Promise<Membership | Waiting>;
+  /** Why the pods must not be replaced one at a time, if the store is too old for that. */
+  upgradeObstacle(): Promise<string | undefined>;
   /**
    * The reasons why the node must not be stopped, as `member can-stop` reports them. Empty if it is
    * safe to stop.
@@ -95,7 +97,8 @@ export async function reconcile(
       ? nextStep(observation)
       : { kind: 'record', roster, change: 'the pods have their node names' };
     const veto =
-      step.kind === 'evict-pod' ? await checkCanStop(step.node, observation, store) : undefined;
+      (await checkCanUpgrade(step, observation, store)) ??
+      (step.kind === 'evict-pod' ? await checkCanStop(step.node, observation, store) : undefined);
     if (veto !== undefined) return { step: veto, observation };
     if (step.kind !== 'wait' && step.kind !== 'done')
       await execute(step, resourceVersion, resources, store);
@@ -112,6 +115,21 @@ export async function reconcile(
  * cluster its majority, so the check would block every upgrade.
  */
 const CAN_STOP_VOTERS_MIN = 3;
+
+/** A single pod is simply restarted, which is the upgrade that every older store has. */
+async function checkCanUpgrade(
+  step: Step,
+  { roster }: Observation,
+  store: Store,
+): Promise<Waiting | undefined> {
+  const restarts = ({ slots }: Roster) =>
+    slots.filter(({ phase }) => phase === 'restarting').length;
+  const beginsRestart = step.kind === 'record' && restarts(step.roster) > restarts(roster);
+  const obstacle = beginsRestart && roster.slots.length > 1 && (await store.upgradeObstacle());
+  return obstacle
+    ? waiting('StoreTooOld', `${obstacle} To do that, delete all pods at once.`)
+    : undefined;
+}
 
 async function checkCanStop(
   node: string,

@@ -12,6 +12,7 @@ import {
   type ReplyOf,
   type RequestOf,
 } from '@kvstore/client';
+import { rollingUpgradeObstacle } from '@kvstore/contract';
 import { StartError } from '@kvstore/lifecycle';
 import { decodeLine, tokensIn, manualPage } from '@kvstore/std';
 import { readAuthorities, readIdentity } from '@kvstore/tls';
@@ -66,15 +67,12 @@ export class RemoteStore implements Store {
     }
   }
 
+  async upgradeObstacle(): Promise<string | undefined> {
+    return rollingUpgradeObstacle(await this.#call('Status', {}));
+  }
+
   async reasonsNotToStop(node: string): Promise<readonly string[]> {
-    try {
-      return (await this.#call('MemberCanStop', { node })).reasons ?? [];
-    } catch (error) {
-      // Gateways before 0.4.0 lack this route. Allow the stop, because the operator has already
-      // checked the members' health with `read`.
-      if (error instanceof KvError && error.code === 'ROUTE_NOT_FOUND') return [];
-      throw error;
-    }
+    return (await this.#call('MemberCanStop', { node })).reasons ?? [];
   }
 
   /**

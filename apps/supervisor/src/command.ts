@@ -31,10 +31,9 @@ import {
   askSupervisor,
   type ControlReply,
   type ControlRequest,
-  NOT_UNDERSTOOD,
   type OutdatedProcesses,
 } from './cluster/control-socket.ts';
-import { type Build, copyAddons, isInCheckout } from './kept-build/copy-build.ts';
+import { type Build, isInCheckout } from './kept-build/copy-build.ts';
 import { addGateway, type GatewayCommands, removeGateway } from './commands/gateway-commands.ts';
 import { helpOf } from './cli/help.ts';
 import {
@@ -166,27 +165,13 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
   const { processes, gateways } = state;
   const services = processes.filter(({ app }) => app !== App.nats);
   const admin = new AdminClient(gateways);
-  // An upgrade sends the running supervisor two requests: `take-build` (copy the new build), then
-  // `renew` (restart processes with it). A supervisor of the first release knows neither.
-  let isLegacySupervisor = false;
   await upgradeCluster({
     processes: services,
     timeoutMs,
     levelLimit: process.env['KVSTORE_FEATURE_LEVEL_LIMIT'] || undefined,
     async adoptBuild() {
-      // On `take-build`, the running supervisor copies the new package into `cluster/`. A
-      // supervisor built from commit 540eda48 understands the request, but leaves the native addons
-      // out of that copy. So put the addons in `cluster/node_modules`, where Node.js finds them
-      // when it searches the copy's parent folders.
-      copyAddons(join(PACKAGE_ROOT, 'package.json'), join(dataDir, 'cluster'));
       const request = { kind: 'take-build', node: process.execPath, root: PACKAGE_ROOT } as const;
-      const reply = await askSupervisor(join(dataDir, 'cluster'), request);
-      if (reply?.kind === 'done') return reply.outdated as OutdatedProcesses;
-      isLegacySupervisor = reply?.reason === NOT_UNDERSTOOD.reason;
-      // A legacy supervisor cannot say which processes are outdated. So list every service as
-      // outdated (`older`), and none as restarted by an earlier upgrade (`last`).
-      if (isLegacySupervisor) return { older: services.map(({ name }) => name), last: [] };
-      throw new CommandError(reply?.reason ?? 'the cluster has stopped');
+      return (await sendControlRequest(dataDir, request)).outdated as OutdatedProcesses;
     },
     // Returns the reasons why the processes are still not ready, or an empty list if they are.
     async untilReady(request) {
@@ -196,13 +181,7 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
     },
     // Stops the processes in the given order, and starts them in reverse with the new build.
     async renew(names) {
-      if (!isLegacySupervisor) {
-        await requestState(dataDir, { kind: 'renew', names });
-        return;
-      }
-      // With a legacy supervisor, a plain stop and start picks up what is built in its checkout.
-      for (const name of names) await requestState(dataDir, { kind: 'stop', name });
-      for (const name of names.toReversed()) await requestState(dataDir, { kind: 'start', name });
+      await requestState(dataDir, { kind: 'renew', names });
     },
     status: () => retryTransient(() => admin.status()),
     canStop: (node) => retryTransient(() => admin.canStop(node)),
@@ -298,11 +277,7 @@ async function sendControlRequest(dataDir: string, request: ControlRequest): Pro
       `no cluster runs on ${dataDir}: \`${clusterCommand(dataDir)}\` starts one`,
     );
   }
-  if (reply.kind === 'refused') {
-    const isOlderSupervisor = reply.reason === NOT_UNDERSTOOD.reason;
-    const remedy = 'the cluster runs an earlier version, which cannot do this: restart it';
-    throw new CommandError(isOlderSupervisor ? remedy : reply.reason);
-  }
+  if (reply.kind === 'refused') throw new CommandError(reply.reason);
   return reply;
 }
 

@@ -7,7 +7,6 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 # Holds the feature level, so that you can go back to the earlier image: 31 for 0.6.0. 0: the level rises after an upgrade.
-# Earlier images refuse it, so change it together with image.tag.
 featureLevelLimit: 0
 
 # The name of the cluster. It never changes.
@@ -17,7 +16,7 @@ replicas: 3
 # How many nodes found the cluster, as node-1, node-2 and so on. It never changes, and does not follow replicas.
 founders: 3
 # What founds a new store. job: the install runs `kvstore init` once. manual: you run it.
-# automatic: empty volumes found one by themselves, also after a loss. Images of earlier releases need this.
+# automatic: empty volumes found one by themselves, also after a loss.
 founding: job
 # The node of each pod, in order. Empty: node-1, node-2 and so on.
 # A name is never used again, so list them once a node has been replaced or removed.

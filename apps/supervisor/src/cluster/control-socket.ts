@@ -75,7 +75,7 @@ export type ControlReply =
       /** The name of the node or gateway that was added. */
       readonly node?: string;
       readonly gateway?: string;
-      /** Where a removed node's data is, as text. Earlier supervisors omit it. */
+      /** Where a removed node's data is, as text. */
       readonly data?: string;
       readonly outdated?: OutdatedProcesses;
     }
@@ -156,7 +156,7 @@ async function serve(
 }
 
 /** The text must not change: commands match it to detect an older supervisor. */
-export const NOT_UNDERSTOOD = {
+const NOT_UNDERSTOOD = {
   kind: 'refused',
   reason: 'the request is not understood',
 } as const;

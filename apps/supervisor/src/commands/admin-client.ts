@@ -1,11 +1,5 @@
 /** A client for the admin routes of a running cluster, using whichever gateway answers. */
-import { setTimeout as pause } from 'node:timers/promises';
-import {
-  checkStop,
-  type ClusterStatus,
-  type MembersDocument,
-  type StopVerdict,
-} from '@kvstore/contract';
+import { type ClusterStatus, type MembersDocument, type StopVerdict } from '@kvstore/contract';
 import type { GatewayEntry } from '../files/cluster-file.ts';
 import { CommandError } from '../command-error.ts';
 import { askGateway, type GatewayAnswer } from './gateway-request.ts';
@@ -58,17 +52,8 @@ export class AdminClient {
     return this.#request('GET', 'status', undefined, STATUS_TIMEOUT_S);
   }
 
-  /**
-   * Asks whether `node` can be stopped safely. Gateways before 0.4.0 lack this route, so the
-   * verdict is then computed locally, and is undefined if `node` is not a member.
-   */
-  async canStop(node: string): Promise<StopVerdict | undefined> {
-    try {
-      return await this.#request<StopVerdict>('GET', `members/${node}/can-stop`);
-    } catch (error) {
-      if (!(error instanceof RefusedRequestError) || error.code !== 'ROUTE_NOT_FOUND') throw error;
-      return checkStop(node, { list: await this.list(), status: () => this.status(), pause });
-    }
+  canStop(node: string): Promise<StopVerdict> {
+    return this.#request('GET', `members/${node}/can-stop`);
   }
 
   add(node: string): Promise<Members> {

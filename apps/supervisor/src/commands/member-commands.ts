@@ -141,7 +141,7 @@ export async function setPriority(
 
 /**
  * Describes each member whose priority is higher than the leader's: when it will take over, or why
- * it cannot. Empty for clusters of earlier versions, which do not report this.
+ * it cannot.
  */
 function leadershipForecast({ leader, members }: Members): readonly string[] {
   return members.flatMap(({ node, priority, leads_in_seconds: seconds, held_back: heldBack }) => {

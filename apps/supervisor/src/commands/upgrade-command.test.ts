@@ -1,4 +1,4 @@
-import type { ClusterStatus } from '@kvstore/contract';
+import { type ClusterStatus, LEVEL_FLOOR } from '@kvstore/contract';
 import type { ProcessEntry } from '../files/cluster-file.ts';
 import { upgradeCluster } from './upgrade-command.ts';
 
@@ -19,12 +19,12 @@ interface Faults {
   /** A node that may not be stopped. */
   readonly needed?: string;
   readonly voters?: number;
-  readonly staysReleased?: boolean;
+  readonly level?: number;
   readonly limitInForce?: number;
 }
 
 function clusterOf(older: readonly ProcessEntry[], faults: Faults = {}) {
-  const { broken, last = [], voters = 3, staysReleased } = faults;
+  const { broken, last = [], voters = 3, level = LEVEL_FLOOR } = faults;
   const down = new Set(faults.down);
   const [steps, told]: [string[], string[]] = [[], []];
   let leader = 'node-1';
@@ -40,7 +40,8 @@ function clusterOf(older: readonly ProcessEntry[], faults: Faults = {}) {
       status: async () =>
         ({
           groups: [{ leader, members }],
-          feature_level: staysReleased ? undefined : 7,
+          feature_level: level,
+          upgrade_pending: [],
           feature_level_limit: faults.limitInForce,
         }) as unknown as ClusterStatus,
       async canStop(node) {
@@ -111,8 +112,8 @@ test('processes that are already upgraded are left alone', async () => {
   expect(steps).toEqual(stepsOf(3));
 });
 
-test('the upgrade fails if the old release was started again', async () => {
-  await expect(clusterOf(SERVICES, { staysReleased: true }).run()).rejects.toThrow(
-    'another checkout',
-  );
+test('a store below the floor is refused before any process is replaced', async () => {
+  const { steps, run } = clusterOf(SERVICES, { level: LEVEL_FLOOR - 1 });
+  await expect(run()).rejects.toThrow(/nothing was changed.*Stop the whole store/);
+  expect(steps).toEqual([]);
 });

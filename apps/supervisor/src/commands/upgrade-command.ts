@@ -11,7 +11,12 @@
  * without these checks.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { type ClusterStatus, findOwnFaultWarning, type StopVerdict } from '@kvstore/contract';
+import {
+  type ClusterStatus,
+  findOwnFaultWarning,
+  rollingUpgradeObstacle,
+  type StopVerdict,
+} from '@kvstore/contract';
 import { App, type ProcessEntry } from '../files/cluster-file.ts';
 import { CommandError } from '../command-error.ts';
 import type { OutdatedProcesses } from '../cluster/control-socket.ts';
@@ -39,7 +44,7 @@ export interface UpgradeCommands {
   /** Stops the processes in this order, and starts them in reverse. */
   renew(names: readonly string[]): Promise<void>;
   status(): Promise<ClusterStatus>;
-  canStop(node: string): Promise<StopVerdict | undefined>;
+  canStop(node: string): Promise<StopVerdict>;
   transfer(node: string): Promise<unknown>;
   readonly printProgress: (line: string) => void;
 }
@@ -49,11 +54,16 @@ const VOTERS_MIN = 3;
 const RETRY_MS = 1_000;
 
 export async function upgradeCluster(commands: UpgradeCommands): Promise<void> {
+  // After a failed upgrade, the level may be unknown until the processes have been replaced.
+  const before = await commands.status().catch(() => undefined);
+  const isLevelKnown = before !== undefined && before.feature_level !== null;
+  if (isLevelKnown) requireFloor(before);
   await requireLevelLimit(commands);
   const outdated = await commands.adoptBuild();
   const leftNotReady = await findNotReady(commands, outdated.last);
   if (leftNotReady.length > 0) await restartAndWait(commands, leftNotReady);
   else await requireReady(commands, 'nothing was changed');
+  if (!isLevelKnown) requireFloor(await commands.status());
   if (outdated.older.length === 0) {
     return commands.printProgress('every process already runs this version');
   }
@@ -81,17 +91,14 @@ export async function upgradeCluster(commands: UpgradeCommands): Promise<void> {
     for (const each of processesToUpgrade)
       if (each.app === app) await restartAndWait(commands, [each.name]);
   }
-  const { feature_level: level, upgrade_pending: pending }: Partial<ClusterStatus> =
-    await commands.status();
-  // Every version after KVStore's first release reports a feature level. If there is none, the
-  // restarted processes still run the first release.
-  if (level === undefined) {
-    throw new CommandError(
-      'the processes were started again, and still run the released version: the cluster runs from another checkout, so update that one and run the command there',
-    );
-  }
+  const { upgrade_pending: pending } = await commands.status();
   commands.printProgress('every process runs this version');
-  if (pending?.length) commands.printProgress('new features can be used within a minute');
+  if (pending.length > 0) commands.printProgress('new features can be used within a minute');
+}
+
+function requireFloor(status: ClusterStatus): void {
+  const obstacle = rollingUpgradeObstacle(status);
+  if (obstacle !== undefined) throw new CommandError(`nothing was changed. ${obstacle}`);
 }
 
 /** Refuses a limit that would have no effect, because a level that has risen never falls. */
@@ -155,8 +162,8 @@ async function reasonNotToStop(
   node: string,
 ): Promise<string | undefined> {
   const verdict = await commands.canStop(node);
-  if (verdict?.can_stop === false) return verdict.reasons.join(' ');
-  return verdict && findOwnFaultWarning(verdict, node);
+  if (!verdict.can_stop) return verdict.reasons.join(' ');
+  return findOwnFaultWarning(verdict, node);
 }
 
 /** The processes that have a readiness check. */

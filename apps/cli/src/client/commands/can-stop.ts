@@ -1,7 +1,8 @@
 /** `member can-stop`: reports by exit code whether the cluster stays available without a node. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type KvClient, millisecondsOf } from '@kvstore/client';
-import type { StopVerdict } from '@kvstore/contract';
+import { rollingUpgradeObstacle, type StopVerdict } from '@kvstore/contract';
+import { CommandError } from '../../command-error.ts';
 import type { ClientCommand } from '../client-command.ts';
 import { ExitCode, exitCodeOf } from '../exit-codes.ts';
 import { durationOf } from '../session.ts';
@@ -21,7 +22,11 @@ export const canStop: ClientCommand = {
     let [node] = given.words;
     const waitMs = millisecondsOf(durationOf(given.text('wait') ?? '0'));
     const verdict = await pollUntilCanStop(async () => {
-      node ??= localMember((await kv.call('Status', {})).groups?.[0]?.members ?? []);
+      const status = await kv.call('Status', {});
+      node ??= localMember(status.groups?.[0]?.members ?? []);
+      // Without a level, the gateway's verdict says better what is wrong.
+      const obstacle = status.feature_level === null ? undefined : rollingUpgradeObstacle(status);
+      if (obstacle !== undefined) throw new CommandError(obstacle, ExitCode.unmet);
       return fetchVerdict(kv, node);
     }, performance.now() + waitMs);
     if (!verdict.can_stop) process.exitCode = ExitCode.unmet;
