@@ -96,6 +96,10 @@ export async function openGateway(
       ? (detail) => OtherStoreAlarm.forRegistry(metrics, log).raise(detail)
       : undefined,
     levelLimit: config.featureLevelLimit,
+    onFloorWait: isMainThread
+      ? (cause, needsUpgrade) =>
+          log.event(needsUpgrade ? 'warn' : 'info', 'the gateway does not serve yet', { cause })
+      : undefined,
     tracksWorkLimit: true,
     tracksLogTime: true,
     // The limit for queued and in-flight writes. It leaves room for all request bodies that the

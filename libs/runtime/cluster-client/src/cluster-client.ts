@@ -48,7 +48,7 @@ import {
   type RevisionWaits,
   type WriteResult,
 } from './kv-cluster.ts';
-import { FeatureLevelTracker } from './features.ts';
+import { FeatureLevelTracker, type FeatureLevelTrackerOptions } from './features.ts';
 import type { PreferredHome } from './home-choice.ts';
 import { LogClock } from './log-clock.ts';
 import { Reader } from './reader.ts';
@@ -96,6 +96,7 @@ export interface ClusterClientOptions extends ClusterChoiceOptions {
   readonly isAlone?: boolean;
   /** While this client has a session, the feature level does not rise above this one. */
   readonly levelLimit?: number | undefined;
+  readonly onFloorWait?: FeatureLevelTrackerOptions['onFloorWait'];
   /**
    * Returns the commit index while a leader in this process has a valid lease (`LeaseBoard`).
    * Reads with the consistency `lease` use that index instead of asking the leader. Without an
@@ -218,6 +219,7 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
       requestStatuses: (timeoutMs) => this.#statuses.ofMembers(timeoutMs),
       raiseLevel: (level, sessions) => this.#proposeLevel(level, sessions),
       diskRefusal: () => this.#writer.refusalWithoutSession,
+      onFloorWait: options.onFloorWait,
       onLevelRaised: () => {
         this.#workLimitTracker?.recheck();
         this.onLevel?.(this.#featureLevels.level);

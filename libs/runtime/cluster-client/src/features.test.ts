@@ -79,11 +79,13 @@ class StandInCluster {
 
 let cluster: StandInCluster;
 let time: VirtualTime;
+let floorWaits: unknown[];
 let features: FeatureLevelTracker;
 
 beforeEach(() => {
   cluster = new StandInCluster();
   time = new VirtualTime();
+  floorWaits = [];
   features = begin();
 });
 
@@ -107,6 +109,7 @@ function begin(
         : { ...OWN, knows: levelLimit ?? knows, isHeld: levelLimit !== undefined },
     requestStatuses: () => cluster.ask(),
     raiseLevel: (level, sessions) => cluster.raise(level, sessions),
+    onFloorWait: (...reported) => floorWaits.push(reported),
     clock: time,
     timers: time,
     onFatal: (error) => {
@@ -348,10 +351,21 @@ test('beside an older process nothing is sent or raised, and the refusal says wh
   await pass(10_000);
   expect([await refused, features.floorObstacle]).toMatchObject([{ detail }, detail]);
   expect(cluster.raises).toEqual([]);
+  expect(floorWaits).toEqual([[detail, true]]);
 
   cluster.members['node-3']!.storage = NEW;
   await pass(100);
   expect([features.level, features.floorObstacle]).toEqual([NEW, undefined]);
+});
+
+test('a silent member below the floor is reported once, and not during a normal start', async () => {
+  cluster.level = 1;
+  cluster.members['node-3']!.storage = 'silent';
+  features.recheck();
+  await pass(10_000);
+  expect(floorWaits).toEqual([]);
+  await pass(20_000);
+  expect(floorWaits).toEqual([[expect.stringContaining('storage node-3 (no answer)'), false]]);
 });
 
 test('the level of another cluster is checked and raised again', async () => {

@@ -55,6 +55,8 @@ export interface FeatureLevelTrackerOptions {
   readonly diskRefusal?: () => Failure | undefined;
   /** Called whenever `level` has risen. */
   readonly onLevelRaised?: () => void;
+  /** Called once for an older process below the floor, and once for a long wait for reports. */
+  readonly onFloorWait?: ((cause: string, needsUpgrade: boolean) => void) | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly onFatal: (error: unknown) => void;
@@ -81,6 +83,8 @@ const FRESH_MS = 250;
  * After that, requests that need the level fail.
  */
 const STARTING_MS = 2_000;
+/** A shorter wait below the floor is part of a normal start. */
+const LONG_WAIT_MS = 15_000;
 const WAITERS_MAX = 1_024;
 const RETRY_AFTER_MS = 5_000;
 
@@ -96,6 +100,8 @@ export class FeatureLevelTracker {
   #viewUpdatedAtMs = Number.NEGATIVE_INFINITY;
   /** The time since which every poll has found a process that may not support this build's level. */
   #blockedSinceMs: number | undefined;
+  /** The values of `needsUpgrade` that `onFloorWait` has been called with. */
+  readonly #reportedWaits = new Set<boolean>();
   #isPolling = false;
   /** Another poll was asked for since the present one began. */
   #isPollStale = false;
@@ -277,6 +283,7 @@ export class FeatureLevelTracker {
 
   #afterPoll(): void {
     this.#isPolling = false;
+    this.#reportFloorWait();
     for (const waiter of this.#waiters) {
       if (this.#isWaitUseless(waiter.level))
         this.#settle(waiter, this.#unavailableFailure(waiter.level));
@@ -286,6 +293,16 @@ export class FeatureLevelTracker {
     const pauseMsMax = this.#stateLevel < LEVEL_FLOOR ? FLOOR_PAUSE_MS_MAX : Infinity;
     const pauseMs = Math.min(this.#backoff.nextMs(), pauseMsMax);
     this.#timer = this.#options.timers.after(pauseMs, () => this.#pollNow());
+  }
+
+  #reportFloorWait(): void {
+    const cause = this.floorObstacle;
+    if (cause === undefined || this.#view?.level === undefined) return;
+    const needsUpgrade = this.#blockersOf(LEVEL_FLOOR).some(({ hasReported }) => hasReported);
+    const waitedMs = this.#options.clock.monotonicMs() - (this.#blockedSinceMs ?? Infinity);
+    if (this.#reportedWaits.has(needsUpgrade) || (!needsUpgrade && waitedMs < LONG_WAIT_MS)) return;
+    this.#reportedWaits.add(needsUpgrade);
+    this.#options.onFloorWait?.(cause, needsUpgrade);
   }
 
   /**

@@ -1,4 +1,4 @@
-import { isFailure } from '@kvstore/contract';
+import { isFailure, LEVEL_FLOOR } from '@kvstore/contract';
 import { clusterStatus } from '../../status/cluster-status.ts';
 import { clusterWarnings } from '../../status/cluster-warnings.ts';
 import { levelHold } from '../../status/level-hold.ts';
@@ -36,12 +36,16 @@ export const status: Handler<'Status'> = async (_request, context) => {
     })),
   };
   const hold = levelHold(identity.levelLimit, nodes);
+  const cluster = clusterStatus(identity, nodes, kv, addresses);
+  const isBelowFloor = (cluster.feature_level ?? LEVEL_FLOOR) < LEVEL_FLOOR;
+  const notServing = isBelowFloor ? kv.notReadyReason : undefined;
   const reply = {
-    ...clusterStatus(identity, nodes, kv, addresses),
+    ...cluster,
     feature_level_limit: hold.limit,
     waiting_for_level: hold.waiting,
     open_gateways: openGateways,
     warnings: [
+      ...(notServing === undefined ? [] : [`${identity.gateway} serves no keys: ${notServing}`]),
       ...spaceWarnings(nodes),
       ...clusterWarnings(identity, nodes).map(({ names, text }) => `${names}: ${text}`),
       ...(unfinishedImport === undefined ? [] : [unfinishedImport]),
