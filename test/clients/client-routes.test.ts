@@ -203,7 +203,7 @@ for (const [title, node] of RUNTIMES) {
       using store = await serve('store');
       const code = `
         const kv = new KvClient(url);
-        const { default: nock } = await import('nock');
+        const { default: nock } = await import(${JSON.stringify(import.meta.resolve('nock'))});
         nock(url).get(/keys/).reply(200, ${JSON.stringify(entryJson('mock'))});
         await show(kv);`;
       expect(await output(store.url, code)).toEqual(['mock']);
