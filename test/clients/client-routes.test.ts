@@ -126,16 +126,18 @@ for (const [title, node] of RUNTIMES) {
       expect(await output(store.url, code)).toEqual(['store by dispatcher', 'DEADLINE_EXCEEDED']);
     });
 
-    test('idle connections are reused while a test has faked setImmediate', async () => {
+    test('while a test has faked setImmediate, calls are answered and leave no connection idle', async () => {
       using store = await serve('store');
       const code = `
         const kv = new KvClient(url, { retry: false });
         await show(kv);
         await new Promise((resolve) => setTimeout(resolve, 10));
         globalThis.setImmediate = () => undefined;
+        await show(kv);
+        await new Promise((resolve) => setTimeout(resolve, 10));
         await show(kv);`;
-      expect(await output(store.url, code)).toHaveLength(2);
-      expect(store.sockets).toHaveLength(1);
+      expect(await output(store.url, code)).toHaveLength(3);
+      expect(store.requests.map(({ connection }) => connection)).toEqual([0, 0, 1]);
     });
 
     test.each(['repeats its answer', 'closes the connection'])(

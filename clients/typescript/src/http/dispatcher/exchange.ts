@@ -8,7 +8,6 @@
 import type { Deadline } from '../deadline.ts';
 import type { Answer } from '../fetch.ts';
 import { builtin, type Bytes, type DispatchHandler } from './node.ts';
-import { lendRealImmediate } from './real-immediate.ts';
 
 export interface ExchangeListener {
   onAnswer(answer: Answer): void;
@@ -65,9 +64,6 @@ export class Exchange implements DispatchHandler {
   }
 
   onComplete(): void {
-    // undici needs it right after this call. It is given back before the caller gets the answer.
-    const giveBack = lendRealImmediate();
-    if (giveBack !== undefined) Promise.resolve().then(giveBack, giveBack);
     const headers = new ResponseHeaders(this.#fields);
     const chunks = this.#chunks;
     const body =

@@ -21,6 +21,8 @@ export interface DispatchOptions {
   /** In milliseconds. 0 is no limit. */
   readonly headersTimeout: number;
   readonly bodyTimeout: number;
+  /** True closes the connection after the response. Null leaves that to undici. */
+  readonly reset: boolean | null;
 }
 
 export interface DispatchHandler {

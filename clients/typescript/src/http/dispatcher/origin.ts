@@ -88,6 +88,7 @@ export class Origin {
     request: Omit<WireRequest, 'baseUrl'>,
     exchange: Exchange,
   ): void {
+    const giveBack = lendRealImmediate();
     const options = {
       origin: this.#origin,
       path: this.#pathPrefix + request.path,
@@ -97,8 +98,9 @@ export class Origin {
       // The deadline limits the request, so undici needs no timers.
       headersTimeout: 0,
       bodyTimeout: 0,
+      // With faked timers, a WebSocket or `fetch` that found this connection idle would hang.
+      reset: giveBack === undefined ? null : true,
     };
-    const giveBack = lendRealImmediate();
     try {
       dispatcher.dispatch(options, exchange);
     } catch (error) {

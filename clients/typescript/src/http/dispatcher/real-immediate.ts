@@ -1,6 +1,6 @@
 /**
- * undici calls the global `setImmediate` before it reuses a connection, and after each response. If a
- * test has faked that function, a request would never be sent, or its connection never released.
+ * undici calls the global `setImmediate` before it reuses a connection. If a test has faked that
+ * function, the request would never be sent.
  */
 import { setImmediate } from '../../runtime/clock.ts';
 
