@@ -310,16 +310,18 @@ describe('three members', () => {
     await cluster.start(first);
     await cluster.start(second);
     const client = cluster.client();
-    await eventually('ready', () => client.notReadyReason === undefined);
-    for (let i = 0; i < 10; i++) await decided(client, put(`k${i}`, 'v'));
+    // A new store serves no keys before every member has answered, but its sessions write entries.
+    await eventually('it has a session', () => /no answer/.test(client.notReadyReason ?? ''));
+    const lastIndex = (node: NodeId): number => cluster.member(node).sequencer.status().lastIndex;
+    const written = lastIndex(first);
+    expect(written).toBeGreaterThan(1);
     for (const node of [first, second]) await cluster.stop(node);
     for (const node of [first, second]) await cluster.start(node);
     await eventually('leader', () => cluster.leader !== undefined);
     await cluster.start(late);
-    const lastIndex = (node: NodeId): number => cluster.member(node).sequencer.status().lastIndex;
     await eventually(
       'caught up',
-      () => lastIndex(late) > 10 && lastIndex(late) === lastIndex(first),
+      () => lastIndex(late) > written && lastIndex(late) === lastIndex(first),
     );
     await cluster.stopAll();
     expect(cluster.failures).toEqual([]);

@@ -71,6 +71,7 @@ test('a member that is down holds the level back until it returns, and is named 
     `consensus ${down} (no answer)`,
     `storage ${down} (no answer)`,
   ]);
+  await eventually('one leads', () => cluster.leader !== undefined);
   const leader = cluster.leader as NodeId;
   await cluster.stop(leader);
   await cluster.start(down);
@@ -98,5 +99,5 @@ test('below the floor, no key is served, and the removal of the missing member l
 
   await client.admin.members({ kind: 'remove', node: down }, 30_000);
   await eventually('it is ready', () => client.notReadyReason === undefined);
-  expect(await client.get(get('a'), 30_000)).toMatchObject({ kind: 'missing' });
+  expect(await client.get(get('a'), 30_000)).toMatchObject({ kind: 'not-found' });
 });

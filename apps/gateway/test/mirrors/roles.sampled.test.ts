@@ -1,5 +1,6 @@
 /** Tests the data that standbys and edges receive, role changes, and refused setups. */
 import { Definitions } from '@kvstore/cluster-client';
+import { LEVEL_FLOOR } from '@kvstore/state-machine';
 import { revision } from '@kvstore/std';
 import { longTest } from '@kvstore/testing';
 import { pair, MemoryRegion, until } from './pair.test-support.ts';
@@ -197,17 +198,16 @@ longTest()('a source that has gone back to an earlier revision is reported', asy
   expect(await standby.text('first')).toBe('1');
 });
 
-test('a standby that is too old for a definition of its source is told to upgrade', async () => {
+test('a standby below the floor is told to upgrade', async () => {
   const primary = await MemoryRegion.start();
-  await primary.call('PUT', 'admin/sinks/search', { destination: 'pull' });
   await primary.call('PUT', 'keys/a', 'v');
   const asker = 'mirror/page?mirror=0123456789abc';
   const { source } = await primary.call('GET', asker);
   const page = `${asker}&source=${String(source)}&acknowledged=0&position=`;
-  expect(await primary.call('GET', `${page}0.0.0.&level=10`)).toMatchObject(
-    refused(/upgrade the standby/),
+  expect(await primary.call('GET', `${page}0.0.0.&level=${LEVEL_FLOOR - 1}`)).toMatchObject(
+    refused(/upgrade the mirror/),
   );
-  expect(await primary.call('GET', `${page}nonsense`)).toMatchObject({ code: 'CURSOR_INVALID' });
+  expect(await primary.call('GET', `${page}nonsense&level=${LEVEL_FLOOR}`)).toMatchObject({ code: 'CURSOR_INVALID' });
   expect(await primary.call('GET', 'mirror/page?mirror=a/b')).toMatchObject({
     code: 'INVALID_ARGUMENT',
   });
