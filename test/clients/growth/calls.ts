@@ -4,8 +4,12 @@ import type { KvClient } from '@kvstore/client';
 
 type Call = (kv: KvClient, key: string) => Promise<unknown>;
 
+const { signal } = new AbortController();
+
 export const CALLS: Readonly<Record<string, Call>> = {
   put: (kv, key) => kv.put(key, 1),
+  'put with one signal': (kv, key) => kv.put(key, 1, { signal }),
+  'transact with one signal': (kv, key) => kv.transact((tx) => tx.put(key, 1), { signal }),
   get: (kv, key) => kv.get(key),
   delete: (kv, key) => kv.delete(key),
   'increment of one key': (kv) => kv.increment('one', 1),

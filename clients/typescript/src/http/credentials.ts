@@ -4,6 +4,7 @@
  */
 import { KvError } from '../model/errors.ts';
 import { inCurrentContext, isPage } from '../runtime/async-context.ts';
+import { addAbortListener, removeAbortListener } from '../runtime/abort.ts';
 import { clearTimeout, setTimeout } from '../runtime/clock.ts';
 import { currentToken, type Token } from './token.ts';
 
@@ -107,11 +108,11 @@ export class Credentials {
       };
       timer = setTimeout(callAgain, intervalMs);
       abort = () => reject(signal?.reason);
-      signal?.addEventListener('abort', abort);
+      addAbortListener(signal, abort);
       first.then(resolve, reject);
     }).finally(() => {
       clearTimeout(timer);
-      signal?.removeEventListener('abort', abort);
+      removeAbortListener(signal, abort);
     });
   }
 }

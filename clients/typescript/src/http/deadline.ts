@@ -1,5 +1,6 @@
 /** Ends one request at its timeout, or when its caller aborts. */
 import { KvError } from '../model/errors.ts';
+import { addAbortListener, removeAbortListener } from '../runtime/abort.ts';
 import { clearTimeout, nowMs, setTimeout } from '../runtime/clock.ts';
 
 export class Deadline {
@@ -17,7 +18,7 @@ export class Deadline {
       this.#end();
     }, ms);
     this.#callerSignal = callerSignal;
-    callerSignal?.addEventListener('abort', this.#end);
+    addAbortListener(callerSignal, this.#end);
   }
 
   get signal(): AbortSignal {
@@ -26,7 +27,7 @@ export class Deadline {
 
   stop(): void {
     clearTimeout(this.#timer);
-    this.#callerSignal?.removeEventListener('abort', this.#end);
+    removeAbortListener(this.#callerSignal, this.#end);
   }
 
   readonly #end = (): void => {

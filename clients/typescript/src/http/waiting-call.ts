@@ -1,6 +1,7 @@
 /** A call in the queue of its key, or of its lane. It is abandoned if it is aborted, or waits too long. */
 import { KvError } from '../model/errors.ts';
 import type { CallOptions } from '../model/options.ts';
+import { addAbortListener, removeAbortListener } from '../runtime/abort.ts';
 import { clearTimeout, nowMs, setTimeout } from '../runtime/clock.ts';
 import { deferred } from '../runtime/deferred.ts';
 
@@ -22,7 +23,7 @@ export class WaitingCall<Result> {
     this.#transport = transport;
     this.#options = options;
     if (options.signal?.aborted === true) this.#abort();
-    else options.signal?.addEventListener('abort', this.#abort);
+    else addAbortListener(options.signal, this.#abort);
   }
 
   /**
@@ -64,7 +65,7 @@ export class WaitingCall<Result> {
   #end(): void {
     this.#hasEnded = true;
     clearTimeout(this.#timer);
-    this.#options.signal?.removeEventListener('abort', this.#abort);
+    removeAbortListener(this.#options.signal, this.#abort);
   }
 
   readonly #abort = (): void => this.reject(this.#options.signal?.reason);
