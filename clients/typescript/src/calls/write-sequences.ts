@@ -87,7 +87,10 @@ export class SequencedWrite implements MergeableWrite {
         }
         // The gateway has run out of time, but an earlier attempt may have got further.
         if (followsUnknown && applied.length < writes.length)
-          throw new KvError('COMMIT_UNKNOWN', 'it may have been applied: the store is too slow');
+          throw new KvError(
+            'COMMIT_UNKNOWN',
+            'the writes may have been applied. The store is too slow',
+          );
       });
       return applied;
     } catch (thrown) {
