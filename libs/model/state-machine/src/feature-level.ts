@@ -63,9 +63,7 @@ export const LEVEL_FEATURES = {
 export const NESTED_TRANSACTIONS_LEVEL = 17;
 export const TRANSACTION_UPLOADS_LEVEL = 17;
 export const WIDE_LEASES_LEVEL = 17;
-export const LEASE_LIST_LEVEL = 17;
 export const COMPACTION_MARKS_LEVEL = 17;
-export const RANGE_OPTIONS_LEVEL = 17;
 /** From this level on, age-based retention keeps one more revision. */
 export const EXTRA_REVISION_LEVEL = 17;
 export const PATCH_LEVEL = 20;

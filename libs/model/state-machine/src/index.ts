@@ -139,12 +139,7 @@ export {
   readMirrorState,
   writeMirrorState,
 } from './formats/mirror-state.ts';
-export {
-  USAGE_LEVEL,
-  type UsageGroup,
-  type UsageQuery,
-  type UsageResult,
-} from './formats/usage-query.ts';
+export { type UsageGroup, type UsageQuery, type UsageResult } from './formats/usage-query.ts';
 export {
   FOLDER_QUOTAS_LEVEL,
   type FolderUsage,

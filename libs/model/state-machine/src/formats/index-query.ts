@@ -26,12 +26,7 @@ import {
 } from '@kvstore/std';
 import { RangeResult } from '../queries/range-result.ts';
 import { type ReadPoint, readReadPoint, writeReadPoint } from '../queries/read-point.ts';
-import {
-  decodeIndexSpec,
-  INDEX_OPTIONS_LEVEL,
-  INDEXES_LEVEL,
-  type IndexSpec,
-} from './index-spec.ts';
+import { decodeIndexSpec, type IndexSpec } from './index-spec.ts';
 
 export interface IndexQuery {
   readonly kind: 'index';
@@ -100,11 +95,6 @@ const QueryFlag = { keysOnly: 1, countOnly: 2, prefix: 4, all: 7 } as const;
  */
 const ResultFlag = { leftOut: 64, partial: 128, all: 192 } as const;
 const NONE = new Uint8Array(0);
-
-/** Returns the feature level that the query requires. */
-export function levelOfIndexQuery({ prefix, countOnly }: IndexQuery): number {
-  return prefix !== undefined || countOnly === true ? INDEX_OPTIONS_LEVEL : INDEXES_LEVEL;
-}
 
 export function writeIndexQuery(writer: ByteWriter, query: IndexQuery): void {
   writer.bytes8(encodeUtf8(query.namespace)).bytes8(encodeUtf8(query.name)).u8(query.equal.length);

@@ -29,8 +29,6 @@ import {
 } from '../queries/changes.ts';
 import { type ReadPoint, readReadPoint, writeReadPoint } from '../queries/read-point.ts';
 
-export const LIVE_QUERIES_LEVEL = 25;
-
 /**
  * Identifies one completed build of an index. `readyAt` is the revision at which the index became
  * ready. Builds that agree in all these fields have the same rows.

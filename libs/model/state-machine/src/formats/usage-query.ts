@@ -15,9 +15,6 @@ import {
 } from '@kvstore/std';
 import { type ReadPoint, readReadPoint, writeReadPoint } from '../queries/read-point.ts';
 
-/** Storages of a lower feature level do not know this query. */
-export const USAGE_LEVEL = 16;
-
 export interface UsageQuery {
   readonly kind: 'usage';
   readonly namespace: string;
