@@ -5,7 +5,7 @@
  * Two limits apply to the answer: `AnswerMemory` draws on the memory that all answers of the
  * gateway share, and `ValueRoom` caps the size of this answer's values.
  */
-import type { OperationName, ReplyOf } from '@kvstore/api';
+import type { OperationName, ReplyOf, RequestOf } from '@kvstore/api';
 import { failure, FailureException, orThrow } from '@kvstore/contract';
 import {
   type AnswerMemory,
@@ -15,6 +15,7 @@ import {
   messageEndpoint,
   type StoredEntries,
 } from '@kvstore/service';
+import type { ReadPoint } from '@kvstore/state-machine';
 import { Semaphore } from '@kvstore/std';
 import { AnswerText } from './answer-text.ts';
 import { type RequestFields, requestOf } from './messages.ts';
@@ -70,8 +71,27 @@ export class GraphqlContext {
     args: RequestFields<Name>,
     needsValue = false,
   ): Promise<ReplyOf<Name>> {
+    return this.#run(name, requestOf(name, args), needsValue);
+  }
+
+  /**
+   * Counts the results of a listing, in the state of its page if that is given. The page's revision
+   * alone would also count the keys that have expired and wait for their removal.
+   */
+  async count<Name extends 'List' | 'IndexQuery'>(
+    name: Name,
+    args: RequestFields<Name>,
+    pagePoint?: ReadPoint,
+  ): Promise<ReplyOf<Name>> {
+    return this.#run(name, { ...requestOf(name, args), ...pagePoint, count_only: true }, false);
+  }
+
+  async #run<Name extends OperationName>(
+    name: Name,
+    request: RequestOf<Name>,
+    needsValue: boolean,
+  ): Promise<ReplyOf<Name>> {
     const arrivedMs = performance.now();
-    const request = requestOf(name, args);
     // When the gateway's memory for answers runs short, only one answer at a time may keep growing.
     // Waiting for a lock can take long, so give up that right first, if this answer has it.
     // Otherwise the other answers would have to wait too.

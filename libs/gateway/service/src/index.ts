@@ -133,11 +133,11 @@ export type {
   WholeListing,
 } from './operations/operation.ts';
 export { PageRoom } from './operations/listings/page-room.ts';
+export { requestedReadPoint } from './operations/listings/read-point.ts';
 export { QueryRun, rangePages } from './operations/query-run.ts';
 export {
   entriesQuery,
   limitOf,
-  requestedReadPoint,
   decodeReadPoint,
   Scan,
   encodeReadPoint,

@@ -1,4 +1,5 @@
 import 'reflect-metadata';
+import { KvClient } from '@kvstore/client';
 import { ask } from '../../../test-support/graphql-client.ts';
 import { GatewayHarness } from '../../../test-support/gateway-harness.ts';
 
@@ -116,4 +117,30 @@ test('with every, the cursor of an entry and the count refer to each Nth key', a
     const after = whole.edges[0]?.cursor;
     expect(keysOf(await page({ every: 2, reverse, after }))).toBe(all.slice(1));
   }
+});
+
+test('the count beside a page leaves out the expired keys that wait for their removal', async () => {
+  await using kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { timeout: '60s' });
+  const put = (key: string, ttl: number) =>
+    ({ type: 'put', key, value: '{"n":1}', ttl_seconds: ttl }) as const;
+  await kv.addIndex('n', { prefix: 'k/', fields: ['number:/n'] });
+  await kv.call('Transaction', { success: [put('k/lasting', 0), put('k/short', 2)] });
+  for (const folder of ['x', 'y']) {
+    const backlog = Array.from({ length: 500 }, (_, n) => put(`${folder}/${n}`, 1));
+    await kv.call('Transaction', { success: backlog });
+  }
+  gateway.client.nowMs += 2_000;
+  await gateway.put('/api/v1/keys/a', 'moves the log time');
+  const fields = '{ totalCount revision nodes { key } }';
+
+  const { data } = await ask(
+    gateway,
+    `{ keys(prefix: "k/") ${fields} index(name: "n") ${fields} sample: keys(prefix: "k/s", every: 2) ${fields} }`,
+  );
+
+  const lasting = { totalCount: 1, nodes: [{ key: 'k/lasting' }] };
+  expect(data).toMatchObject({ keys: lasting, index: lasting, sample: { totalCount: 0 } });
+  const { revision } = (data as { keys: { revision: number } }).keys;
+  const stored = await ask(gateway, `{ keys(prefix: "k/", revision: ${revision}) ${fields} }`);
+  expect(stored.data).toMatchObject({ keys: { totalCount: 2 } });
 });

@@ -57,7 +57,7 @@ export class QueryResolver {
     // argument `present: true` unpins the cursor, so that each page reads the latest revision.
     const pageArgs = pageArguments(args, (given) => unpinListCursor(requestOf('List', given)));
     if (needsOnlyCount(pageFields)) {
-      const { count, revision } = await countListing(args, args.revision, context);
+      const { count, revision } = await countListing(args, context);
       return { totalCount: count, revision };
     }
     const keysOnly = entryFields.every((name) => WITHOUT_VALUE.has(name));
@@ -88,7 +88,7 @@ export class QueryResolver {
       revision: page.revision,
       prefixes: page.prefixes ?? [],
       // A function, so that the keys are counted only if the query selects this field.
-      totalCount: async () => (await countListing(args, page.revision, context)).count,
+      totalCount: async () => (await countListing(args, context, page.readPoint)).count,
     };
   }
 
@@ -159,11 +159,11 @@ export class QueryResolver {
 /** Counts the entries of all pages of a listing. */
 async function countListing(
   args: QueryArgs['keys'],
-  revision: number | null | undefined,
   context: GraphqlContext,
+  pagePoint?: ListMessage['readPoint'],
 ): Promise<ReplyOf<'List'>> {
   // With `every: N`, the listing has only every Nth key. So count all keys, and divide by N.
   const { every } = requestOf('List', args);
-  const all = await context.run('List', { ...args, revision, every: 0, countOnly: true });
+  const all = await context.count('List', { ...args, every: 0 }, pagePoint);
   return { ...all, count: Math.ceil((all.count ?? 0) / (every || 1)) };
 }

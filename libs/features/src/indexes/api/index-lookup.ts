@@ -31,7 +31,7 @@ import {
   QueryRun,
   readOptionsOf,
   refuseField,
-  revisionOf,
+  requestedReadPoint,
 } from '@kvstore/service';
 import {
   type IndexQuery,
@@ -219,7 +219,7 @@ function queryOf(request: RequestOf<'IndexQuery'>): IndexQuery {
   if (request.count_only && hasPageOptions) {
     refuseField('count_only counts all matches: leave out keys_only, cursor and limit');
   }
-  const revision = revisionOf(request.revision, 'revision');
+  const at = requestedReadPoint(request);
   return {
     kind: 'index',
     namespace: validatedNamespace(request),
@@ -233,7 +233,7 @@ function queryOf(request: RequestOf<'IndexQuery'>): IndexQuery {
     prefix: prefixOf(request),
     limit: 0,
     bytesMax: 0,
-    at: revision && { revision, logTime: undefined },
+    at,
     resumeAt: undefined,
   };
 }

@@ -7,7 +7,7 @@
  */
 import type { Draft, Entry, RequestOf } from '@kvstore/api';
 import { ListPage } from '@kvstore/service';
-import type { IndexQuery, IndexSpec, RangeResult } from '@kvstore/state-machine';
+import type { IndexQuery, IndexSpec, RangeResult, ReadPoint } from '@kvstore/state-machine';
 import { firstTermWithin, TermReader } from '../apply/index.ts';
 import { indexCursor, indexCursorPast } from './index-cursor.ts';
 
@@ -38,6 +38,10 @@ export class IndexPage {
       new ListPage(query.namespace, parts, { revision: at.revision }).message().entries ?? [];
     this.next_cursor = resumeAt && indexCursor(request, at, resumeAt);
     this.revision = at.revision;
+  }
+
+  get readPoint(): ReadPoint {
+    return (this.#source.parts.at(-1) as RangeResult).at;
   }
 
   /**

@@ -28,13 +28,11 @@ export class IndexResolver {
       unpinIndexCursor(requestOf('IndexQuery', given)),
     );
     const { directFields: pageFields, entryFields } = selectedFieldsOf(info);
-    const countAt = (revision: number | null | undefined) =>
-      context.run('IndexQuery', { ...args, revision, countOnly: true });
     // Skip reading the page if only its count is needed. With a cursor (`after`), the page is still
     // read, because it determines the revision at which to count.
     const selectsOnlyCount = pageFields.includes('totalCount') && needsOnlyCount(pageFields);
     if (selectsOnlyCount && !args.after) {
-      const { count, revision } = await countAt(args.revision);
+      const { count, revision } = await context.count('IndexQuery', args);
       return { totalCount: count, revision };
     }
     const page = (await context.run('IndexQuery', pageArgs)) as IndexPage;
@@ -59,7 +57,7 @@ export class IndexResolver {
       // `endCursor` is a function. GraphQL calls it, like `totalCount`, only if the field is
       // selected.
       nextCursor: next && connection.pageInfo.endCursor,
-      totalCount: async () => (await countAt(revision)).count,
+      totalCount: async () => (await context.count('IndexQuery', args, page.readPoint)).count,
     };
   }
 

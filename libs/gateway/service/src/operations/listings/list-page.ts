@@ -24,7 +24,7 @@ import {
   writeKeyFields,
   writeKeyJson,
 } from '@kvstore/api';
-import { RangeItemCursor, type RangeResult } from '@kvstore/state-machine';
+import { RangeItemCursor, type RangeResult, type ReadPoint } from '@kvstore/state-machine';
 import { assert } from '@kvstore/std';
 import { writeLongEntry } from '../../answers/long-entry.ts';
 import { decodeKey, entryOf } from '../entry.ts';
@@ -36,7 +36,10 @@ type Summary = Omit<ReplyOf<'List'>, 'entries'> & { readonly revision: number };
  * A reply with the extra field `stored`: the entries as the storages sent them. An encoder can read
  * these bytes instead of building `entries`.
  */
-export type ListMessage = ReplyOf<'List'> & { readonly stored?: StoredEntries };
+export type ListMessage = ReplyOf<'List'> & {
+  readonly stored?: StoredEntries;
+  readonly readPoint?: ReadPoint | undefined;
+};
 
 export interface StoredEntries {
   readonly namespace: string;
@@ -58,11 +61,18 @@ export class ListPage {
   /** The storages' answers that make up the page, in order. */
   readonly #parts: readonly RangeResult[];
   readonly #summary: Summary;
+  readonly #readPoint: ReadPoint | undefined;
 
-  constructor(namespace: string, parts: readonly RangeResult[], summary: Summary) {
+  constructor(
+    namespace: string,
+    parts: readonly RangeResult[],
+    summary: Summary,
+    readPoint = parts[0]?.at,
+  ) {
     this.#namespace = namespace;
     this.#parts = parts;
     this.#summary = summary;
+    this.#readPoint = readPoint;
   }
 
   get revision(): number {
@@ -85,6 +95,7 @@ export class ListPage {
         return entries();
       },
       stored: { namespace: this.#namespace, parts: this.#parts },
+      readPoint: this.#readPoint,
       ...this.#summary,
     };
   }

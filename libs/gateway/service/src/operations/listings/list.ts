@@ -24,16 +24,11 @@ import type { AnswerMemory } from '../../answers/answer-memory.ts';
 import { rangeFootprint } from '../../answers/footprint.ts';
 import { decodeCursor, encodeCursor, type ListingIdentity, unpinCursor } from './cursor.ts';
 import { decodeKeys } from '../entry.ts';
-import {
-  validatedNamespace,
-  namespaceOf,
-  readOptionsOf,
-  refuseField,
-  revisionOf,
-} from '../fields.ts';
+import { validatedNamespace, namespaceOf, readOptionsOf, refuseField } from '../fields.ts';
 import { type ListMessage, ListPage } from './list-page.ts';
 import type { Handler } from '../operation.ts';
 import { PageRoom } from './page-room.ts';
+import { requestedReadPoint } from './read-point.ts';
 import { QueryRun, rangePages } from '../query-run.ts';
 import { cursorAfterPoint, splitPoints } from './split-points.ts';
 
@@ -176,7 +171,7 @@ export function rangeQueryOf(request: ListRequest): RangeQuery {
   if (countOnly && (keysOnly || request.cursor !== '')) {
     refuseField('count_only cannot be combined with keys_only or cursor');
   }
-  const at = revisionOf(request.revision, 'revision');
+  const at = requestedReadPoint(request);
   return {
     kind: 'range',
     namespace: validatedNamespace(request),
@@ -188,7 +183,7 @@ export function rangeQueryOf(request: ListRequest): RangeQuery {
     give: projectionOf(request),
     limit: PART_ENTRIES_MAX,
     bytesMax: PART_BYTES_MAX,
-    at: at && { revision: at, logTime: undefined },
+    at,
     resumeAt: undefined,
   };
 }

@@ -11,7 +11,7 @@ import type { KvCluster, RequestStep } from '@kvstore/cluster-client';
 import { failure, FailureException } from '@kvstore/contract';
 import type { Query, RangeQuery, ReadPoint, ResultOf } from '@kvstore/state-machine';
 import type { ByteReader, ByteWriter, LogTimeMs, Revision } from '@kvstore/std';
-import { type ReadFields, readOptionsOf, refuseField, revisionOf } from '../fields.ts';
+import { type ReadFields, readOptionsOf, refuseField } from '../fields.ts';
 import { rangeQueryOf } from './list.ts';
 import type { OperationContext } from '../operation.ts';
 import { QueryRun } from '../query-run.ts';
@@ -87,19 +87,6 @@ export function entriesQuery({
   revision,
 }: Pick<ListRequest, 'namespace' | 'prefix' | 'revision'>): RangeQuery {
   return rangeQueryOf({ ...newMessage(operationOf('List').request), namespace, prefix, revision });
-}
-
-/**
- * Returns the read point (the revision and log time at which to read) for a request's `revision`.
- * Returns undefined if the request reads the current state.
- */
-export function requestedReadPoint({
-  revision,
-}: {
-  readonly revision: number;
-}): ReadPoint | undefined {
-  const at = revisionOf(revision, 'revision');
-  return at && { revision: at, logTime: undefined };
 }
 
 /** Writes a read point into a cursor: the u64 revision, then the u64 log time, or 0 if there is none. */

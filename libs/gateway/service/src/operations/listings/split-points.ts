@@ -70,12 +70,17 @@ export async function splitPoints(
       keysToSkip -= result.count;
     }
   } while (resumeAt !== undefined && pointResults.length < pointsMax && !run.isNearDeadline);
-  return new ListPage(query.namespace, pointResults, {
-    next_cursor:
-      resumeAt &&
-      encodeCursor(listing, writePosition({ at: readPoint, skip: keysToSkip, resumeAt })),
-    revision: readPoint.revision,
-  });
+  return new ListPage(
+    query.namespace,
+    pointResults,
+    {
+      next_cursor:
+        resumeAt &&
+        encodeCursor(listing, writePosition({ at: readPoint, skip: keysToSkip, resumeAt })),
+      revision: readPoint.revision,
+    },
+    readPoint,
+  );
 }
 
 /**
