@@ -61,7 +61,7 @@ export async function runModel(
     if (violations.length > 0) deployment.saveLogs(keepEvidence(evidence, report));
     return report;
   } finally {
-    await deployment.stop();
+    await bounded('the stop of the store', deployment.stop());
   }
 }
 
@@ -89,10 +89,10 @@ class SeedRun {
   /** The log is undefined if the store could not be set up or read. */
   async run(): Promise<{ history: History; log: ChangeLog | undefined }> {
     const history = this.#history;
-    const initial = await this.#prepare().catch(this.#stuck);
+    const initial = await bounded('the preparation', this.#prepare()).catch(this.#stuck);
     if (initial === undefined) return { history, log: undefined };
     await this.#work(initial.revision).catch(this.#stuck);
-    const log = await this.#readLog(initial).catch(this.#stuck);
+    const log = await bounded('the read of the changes', this.#readLog(initial)).catch(this.#stuck);
     if (log !== undefined && this.#limitsHistory)
       await bounded('the phase of the guests', this.#workAsGuests()).catch(this.#stuck);
     return { history, log };
@@ -130,7 +130,7 @@ class SeedRun {
       await workload.repeatFailed();
       if (this.#circumstances.limits === 'quota') await this.#readUsages();
       await this.#admin.removeLimits(this.#circumstances);
-      await workload.untilWatchesAreCurrent();
+      await bounded('the wait for the watches', workload.untilWatchesAreCurrent());
       await bounded('the count of effects', workload.jobWorkers.checkEffects());
       if (this.#circumstances.age === 'restored') {
         const [workers, admin] = [workload.jobWorkers.callers, this.#admin];
@@ -155,12 +155,14 @@ class SeedRun {
       : undefined;
     let isRepaired = false;
     const disturbance = sleep(this.#dice.below(FAULT_DELAY_MS_MAX))
-      .then(() => this.#deployment.disturb())
+      // The callers work until this ends, so it needs a bound of its own.
+      .then(() => bounded('the fault', this.#deployment.disturb()))
       .catch(this.#stuck)
       .finally(() => (isRepaired = true));
     const bulk = bulkAction(this.#circumstances.bulk);
     await workload.workSecondHalf(bulk, () => !isRepaired).finally(() => faults.end());
-    await bounded('the fault', Promise.all([disturbance, roles]));
+    await disturbance;
+    await bounded('the change of roles', Promise.resolve(roles));
     await bounded('the wait for the whole store', this.#deployment.untilWhole());
     await faults.restoreRoles(this.#admin, history);
     await workload.untilServed();
