@@ -6,7 +6,7 @@ import { Loops } from '../../../support/workloads/loops.ts';
 import { NAMESPACE } from '../actions/coordination.ts';
 import { SHARED_FOLDER } from '../people.ts';
 import type { Administrator } from '../store/administrator.ts';
-import { restoreInPlace } from '../store/ageing.ts';
+import { RESTORE_MS_MAX, restoreInPlace } from '../store/ageing.ts';
 import { CALM_TIMEOUT_MS } from '../wires/client-wire.ts';
 import type { Caller } from './caller.ts';
 import { withClient } from './job-workers.ts';
@@ -17,7 +17,7 @@ const QUEUE = `${PREFIX}jobs/`;
 /** It is written last, so a watch that has it has everything. */
 const END = `${PREFIX}end`;
 const DOCUMENTS = 100;
-const WATCH_MS_MAX = 3 * CALM_TIMEOUT_MS;
+const WATCH_MS_MAX = RESTORE_MS_MAX + CALM_TIMEOUT_MS;
 const IDS = Array.from({ length: 30 }, (_, n) => `id-${n}`);
 
 type Documents = ReadonlyMap<string, string>;

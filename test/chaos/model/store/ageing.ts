@@ -9,6 +9,9 @@ import { CREATION_INDEX, digestOf, drawDocument, drawSize, INDEXES, JSON_TYPE } 
 import type { Administrator } from './administrator.ts';
 import type { Deployment } from './deployment.ts';
 
+/** A restore replays the archived log, which takes more than a minute on a busy machine. */
+export const RESTORE_MS_MAX = 200_000;
+
 /** Writes, overwrites and deletes more than a small memtable holds. Returns the keys that are left, in order. */
 export async function fill(admin: Administrator, folders: readonly string[], dice: Dice) {
   for (const index of INDEXES) await admin.insist('IndexAdd', { ...index, fields: ['/color'] });
@@ -88,12 +91,16 @@ export async function restoreInPlace(
     try {
       await admin.call('Restore', { ...request, replace: true });
       // A restore that is slow to read the archive reports its refusal only in its state.
-      await eventually('the restore is done', async () => {
-        const { phase, trouble } = (await backupsOf(admin)).restore ?? {};
-        if (phase === 'failed')
-          throw new Error(`the restore has failed: ${JSON.stringify(trouble)}`);
-        return phase === 'done';
-      });
+      await eventually(
+        'the restore is done',
+        async () => {
+          const { phase, trouble } = (await backupsOf(admin)).restore ?? {};
+          if (phase === 'failed')
+            throw new Error(`the restore has failed: ${JSON.stringify(trouble)}`);
+          return phase === 'done';
+        },
+        RESTORE_MS_MAX,
+      );
       return true;
     } catch (error) {
       if (String(error).includes('after the end of the archived log')) return false;
