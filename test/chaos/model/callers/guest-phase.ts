@@ -145,7 +145,8 @@ export class GuestPhase {
       window: dice.oneIn(3) ? { limit: 2, reverse: dice.oneIn(2) } : undefined,
       previous: dice.oneIn(2),
       fromRevision,
-      mayStartOver: !dice.oneIn(3),
+      // The client's watch does not say where a new snapshot begins.
+      mayStartOver: caller.client === undefined && !dice.oneIn(3),
     };
     this.#watchers.push(new Watcher(caller, query));
   }

@@ -17,18 +17,12 @@ export interface Wire {
 export type Fields = Readonly<Record<string, unknown>>;
 
 export interface WatchRequest {
-  readonly prefix?: string;
-  readonly key?: string;
-  readonly start?: string;
-  readonly end?: string;
+  readonly prefix: string;
   readonly previous: boolean;
   readonly current: boolean;
   readonly from_revision?: number;
   readonly index?: string;
   readonly eq?: readonly [string];
-  readonly from?: string;
-  readonly to?: string;
-  readonly progress_ms?: number;
   readonly limit?: number;
   readonly reverse?: boolean;
 }
@@ -79,10 +73,4 @@ export function mapMembers(
 }
 
 /** The request fields whose values are in upper case in gRPC and GraphQL. */
-export const ENUM_FIELDS: ReadonlySet<string> = new Set([
-  'type',
-  'target',
-  'op',
-  'consistency',
-  'aggregate',
-]);
+export const ENUM_FIELDS: ReadonlySet<string> = new Set(['type', 'target', 'op', 'consistency']);
