@@ -207,7 +207,9 @@ test('a standby below the floor is told to upgrade', async () => {
   expect(await primary.call('GET', `${page}0.0.0.&level=${LEVEL_FLOOR - 1}`)).toMatchObject(
     refused(/upgrade the mirror/),
   );
-  expect(await primary.call('GET', `${page}nonsense&level=${LEVEL_FLOOR}`)).toMatchObject({ code: 'CURSOR_INVALID' });
+  expect(await primary.call('GET', `${page}nonsense&level=${LEVEL_FLOOR}`)).toMatchObject({
+    code: 'CURSOR_INVALID',
+  });
   expect(await primary.call('GET', 'mirror/page?mirror=a/b')).toMatchObject({
     code: 'INVALID_ARGUMENT',
   });
