@@ -54,7 +54,7 @@ import { LogClock } from './log-clock.ts';
 import { Reader } from './reader.ts';
 import { Routing } from './routing.ts';
 import { SessionKeeper } from './session-keeper.ts';
-import { FullStore, isStoreFull } from './space/full-store.ts';
+import { isDiskRefusal, FullStore, isStoreFull } from './space/full-store.ts';
 import { freesWhatItStores } from './space/net-growth.ts';
 import { StatusRequests } from './status-requests.ts';
 import { ChangeRequests } from './change-requests.ts';
@@ -162,6 +162,8 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
   readonly #timings: WriteTimings;
   readonly #reader: Reader;
   readonly #featureLevels: FeatureLevelTracker;
+  /** Set if a full disk has refused the last attempt to raise the feature level. */
+  #raiseRefusal: Failure | undefined;
   readonly #workLimitTracker: WorkLimitTracker | undefined;
   readonly #changeRequests: ChangeRequests;
   readonly #watchHub: WatchHub;
@@ -218,7 +220,7 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
       ownClaim: () => this.#statuses.ownClaim,
       requestStatuses: (timeoutMs) => this.#statuses.ofMembers(timeoutMs),
       raiseLevel: (level, sessions) => this.#proposeLevel(level, sessions),
-      diskRefusal: () => this.#writer.refusalWithoutSession,
+      diskRefusal: () => this.#writer.refusalWithoutSession ?? this.#raiseRefusal,
       onFloorWait: options.onFloorWait,
       onLevelRaised: () => {
         this.#workLimitTracker?.recheck();
@@ -519,8 +521,8 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
   get(request: GetRequest, timeoutMs: number): Promise<GetResult> {
     if (this.featureLevel >= LEVEL_FLOOR || request.isForRules === true)
       return this.#traced(request, this.#reader.get(request, timeoutMs));
-    const read = (leftMs: number) => this.get(request, leftMs);
-    return this.#featureLevels.sendOnceReached(LEVEL_FLOOR, timeoutMs, read);
+    const read = (leftMs: number) => this.#reader.get(request, leftMs);
+    return this.#traced(request, this.#featureLevels.readOnceServed(timeoutMs, read));
   }
 
   query<Asked extends Query>(
@@ -530,7 +532,7 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
   ): Promise<QueryAnswer<Asked>> {
     const ask = (leftMs: number) => this.#reader.query(query, options, leftMs);
     if (query.kind === 'access') return this.#traced(options, ask(timeoutMs));
-    return this.#traced(options, this.#featureLevels.sendOnceReached(LEVEL_FLOOR, timeoutMs, ask));
+    return this.#traced(options, this.#featureLevels.readOnceServed(timeoutMs, ask));
   }
 
   watch(request: WatchRequest, sink: WatchSink): Watch {
@@ -566,6 +568,7 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
       limitWrite = this.#writer.write(limitCommand, RAISE_LEVEL_TIMEOUT_MS, this.#access.revision);
     }
     const [outcome] = await Promise.all([levelWrite, limitWrite]);
+    this.#raiseRefusal = isDiskRefusal(outcome) ? outcome : undefined;
     if (outcome.kind !== 'level-raised') return false;
     // The state may already have had a level above `levelLimit`.
     this.#featureLevels.recordLevel(outcome.level);

@@ -146,8 +146,8 @@ export function floorRequirement(level: number, names: readonly string[]): strin
   if (!needsUpgrade(names)) return `the store needs ${levelRequirement(names)}`;
   const remedy = names.some(holdsLevel)
     ? 'restart without feature_level_limit, on this version'
-    : 'stop the whole store, upgrade every process, and start it';
-  return `the store has feature level ${level}, and this version serves from level ${LEVEL_FLOOR} on; ${remedy}: ${names.join(', ')}`;
+    : 'stop the whole store, upgrade every process, and start it. Remove a lost node with `kvstore member remove`';
+  return `the store has feature level ${level}, and this version serves from level ${LEVEL_FLOOR} on; ${remedy}. It waits for these, and for the sessions of stopped gateways up to a minute: ${names.join(', ')}`;
 }
 
 function memberParticipant(

@@ -341,6 +341,26 @@ test('a lone process whose disk takes no session serves at its level, and names 
   expect(await features.waitForLevel(NEW, 1_000)).toBe(diskRefusal);
 });
 
+test.each([true, false])(
+  'a full disk that keeps the store below the floor takes away writes, but no reads (alone: %s)',
+  async (isAlone) => {
+    const diskRefusal = failure('UNAVAILABLE', 'the disk of the leader is full');
+    cluster.level = OLD - 5;
+    features = begin({ isAlone, diskRefusal });
+    expect(await features.readOnceServed(1_000, async () => 'read')).toBe('read');
+    expect(await features.sendOnceReached(1, 1_000, async () => 'sent')).toBe(diskRefusal);
+    expect(features.floorObstacle).toBeUndefined();
+  },
+);
+
+test('a full disk lets no read through beside an older process', async () => {
+  cluster.level = cluster.members['node-3']!.storage = OLD - 5;
+  features = begin({ diskRefusal: failure('UNAVAILABLE', 'the disk of the leader is full') });
+  expect(await features.readOnceServed(1_000, async () => 'read')).toMatchObject({
+    detail: expect.stringContaining('storage node-3'),
+  });
+});
+
 test('beside an older process nothing is sent or raised, and the refusal says what to do', async () => {
   cluster.level = OLD - 2;
   cluster.members['node-3']!.storage = OLD - 1;

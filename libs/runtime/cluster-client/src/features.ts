@@ -11,7 +11,8 @@
  * Invariants
  *   1. `level` is never above the state's, and falls only for another cluster.
  *   2. No request is sent below `LEVEL_FLOOR`, or below the level that it needs: callers go through
- *      `sendOnceReached`.
+ *      `sendOnceReached`. Only reads are, if a full disk alone keeps the level from rising. The
+ *      raise changes no data, so they get the answer that they would get after it.
  *   3. Once the level is this build's own, the tracker no longer polls, and no timer runs.
  *   4. The tracker raises the level neither above `levelLimit`, nor to one below the floor.
  */
@@ -51,7 +52,7 @@ export interface FeatureLevelTrackerOptions {
    * Resolves to whether the state has that level now.
    */
   readonly raiseLevel: (level: number, sessions: readonly number[] | 'any') => Promise<boolean>;
-  /** The answer to all writes, while the leader's disk takes not even a session. */
+  /** The answer to all writes, while the disks take not even a session or the raise. */
   readonly diskRefusal?: () => Failure | undefined;
   /** Called whenever `level` has risen. */
   readonly onLevelRaised?: () => void;
@@ -129,7 +130,7 @@ export class FeatureLevelTracker {
 
   /** What the store waits for, while it is not known to have `LEVEL_FLOOR`. */
   get floorObstacle(): string | undefined {
-    if (this.#stateLevel >= LEVEL_FLOOR) return undefined;
+    if (this.#servesReads) return undefined;
     if (this.#view?.level === undefined) return 'no storage has reported the feature level yet';
     return floorRequirement(this.#stateLevel, namesOf(this.#blockersOf(LEVEL_FLOOR)));
   }
@@ -158,6 +159,21 @@ export class FeatureLevelTracker {
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     return this.waitForLevel(level, timeoutMs).then<Answer | Failure>(
       (levelFailure) => levelFailure ?? send(Math.max(deadlineMs - clock.monotonicMs(), 0)),
+    );
+  }
+
+  /** Like `sendOnceReached`, for a read that needs only the floor. */
+  readOnceServed<Answer>(
+    timeoutMs: number,
+    read: (leftMs: number) => Promise<Answer>,
+  ): Promise<Answer | Failure> {
+    if (this.#servesReads) return read(timeoutMs);
+    const { clock } = this.#options;
+    const deadlineMs = clock.monotonicMs() + timeoutMs;
+    return this.waitForLevel(LEVEL_FLOOR, timeoutMs).then<Answer | Failure>((levelFailure) =>
+      levelFailure === undefined || this.#servesReads
+        ? read(Math.max(deadlineMs - clock.monotonicMs(), 0))
+        : levelFailure,
     );
   }
 
@@ -212,6 +228,20 @@ export class FeatureLevelTracker {
 
   get #isAtBuildLevel(): boolean {
     return this.#stateLevel >= this.#options.buildLevel;
+  }
+
+  get #servesReads(): boolean {
+    return this.#stateLevel >= LEVEL_FLOOR || this.#floorDiskRefusal !== undefined;
+  }
+
+  /** The refusal of a full disk, if that and no older process keeps the store below the floor. */
+  get #floorDiskRefusal(): Failure | undefined {
+    if (this.#stateLevel >= LEVEL_FLOOR || this.#view?.level === undefined) return undefined;
+    return this.#hasOlderProcess ? undefined : this.#options.diskRefusal?.();
+  }
+
+  get #hasOlderProcess(): boolean {
+    return this.#blockersOf(LEVEL_FLOOR).some(({ hasReported }) => hasReported);
   }
 
   get #allowedLevel(): number {
@@ -298,7 +328,7 @@ export class FeatureLevelTracker {
   #reportFloorWait(): void {
     const cause = this.floorObstacle;
     if (cause === undefined || this.#view?.level === undefined) return;
-    const needsUpgrade = this.#blockersOf(LEVEL_FLOOR).some(({ hasReported }) => hasReported);
+    const needsUpgrade = this.#hasOlderProcess;
     const waitedMs = this.#options.clock.monotonicMs() - (this.#blockedSinceMs ?? Infinity);
     if (this.#reportedWaits.has(needsUpgrade) || (!needsUpgrade && waitedMs < LONG_WAIT_MS)) return;
     this.#reportedWaits.add(needsUpgrade);
@@ -312,6 +342,7 @@ export class FeatureLevelTracker {
   #isWaitUseless(level: number): boolean {
     // Without a report, the store may well have the level. The request waits as for any outage.
     if (this.#view?.level === undefined && this.#stateLevel < LEVEL_FLOOR) return false;
+    if (this.#floorDiskRefusal !== undefined) return true;
     // A lone process needs only a write to raise the level.
     if (this.#options.isAlone && this.#options.diskRefusal?.() !== undefined) return true;
     const blockers = this.#blockersOf(level);
@@ -322,7 +353,8 @@ export class FeatureLevelTracker {
 
   #unavailableFailure(level: number): Failure {
     const blockers = this.#blockersOf(level);
-    const diskRefusal = blockers.length === 0 ? this.#options.diskRefusal?.() : undefined;
+    const diskRefusal =
+      blockers.length === 0 ? this.#options.diskRefusal?.() : this.#floorDiskRefusal;
     if (diskRefusal !== undefined) return diskRefusal;
     const detail =
       this.floorObstacle ??

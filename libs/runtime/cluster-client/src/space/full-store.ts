@@ -5,8 +5,8 @@
  *
  * A store with enough space costs nothing: no status is requested, and no write is classified.
  */
-import { type Failure, failure, WriteClass } from '@kvstore/contract';
-import type { DefinitionKinds } from '@kvstore/state-machine';
+import { type Failure, failure, isFailure, WriteClass } from '@kvstore/contract';
+import type { DefinitionKinds, Outcome } from '@kvstore/state-machine';
 import type { Clock } from '@kvstore/std';
 import type { NodeStatus } from '../kv-cluster.ts';
 import type { PendingWrite } from '../outstanding-batch.ts';
@@ -39,6 +39,11 @@ const NO_SPACE_LEFT = 'the disk of the leader is full: nothing was written.';
 const FREE_SPACE = 'Free space on the disk, or enlarge it';
 const STORE_FULL = 'store-full';
 const ASK_OPERATOR = 'Ask an operator to run `kvstore status`.';
+
+/** Whether the result is one of `FullStore.refusalOf`. */
+export function isDiskRefusal(result: Outcome | Failure): result is Failure {
+  return isFailure(result) && result.operatorDetail !== undefined;
+}
 
 /** Whether a majority lacks the disk space for the write, so that nothing was written. */
 export function isStoreFull({ extra }: Failure): boolean {
