@@ -91,9 +91,10 @@ export async function upgradeCluster(commands: UpgradeCommands): Promise<void> {
     for (const each of processesToUpgrade)
       if (each.app === app) await restartAndWait(commands, [each.name]);
   }
-  const { upgrade_pending: pending } = await commands.status();
+  const { upgrade_pending: pending, feature_level_limit: limit } = await commands.status();
   commands.printProgress('every process runs this version');
-  if (pending.length > 0) commands.printProgress('new features can be used within a minute');
+  if (limit) commands.printProgress(`feature_level_limit holds the level at ${limit}`);
+  else if (pending.length > 0) commands.printProgress('new features can be used within a minute');
 }
 
 function requireFloor(status: ClusterStatus): void {

@@ -30,7 +30,7 @@ export function withUpgradeHint(problem: Problem, { headers }: Answer): Problem 
   const isOlder = release.localeCompare(RELEASE, 'en', { numeric: true }) < 0;
   if (!isOlder || !mayNeedUpgrade(problem)) return problem;
   const hint = `The gateway is older than this client (${RELEASE}). If the call is valid, upgrade the gateway.`;
-  return { ...problem, detail: `${String(problem.detail)} ${hint}` };
+  return { ...problem, detail: `${hint} It answered: ${String(problem.detail)}` };
 }
 
 function mayNeedUpgrade({ code, reason }: Problem): boolean {

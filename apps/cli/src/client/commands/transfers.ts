@@ -345,6 +345,8 @@ function recordOptionsOf(args: Arguments): RecordOptions | undefined {
   const keyColumn = args.text('key-column');
   const csvOption = Object.keys(CSV_RECORD_OPTIONS).find((option) => args.has(option));
   if (keyColumn === undefined) {
+    if (csvOption === 'encoding')
+      throw new UsageError('--encoding needs --key-column, for CSV. Save other files as UTF-8');
     if (csvOption !== undefined) throw new UsageError(`--${csvOption} needs --key-column`);
     if (args.text('format') === 'csv')
       throw new UsageError('CSV needs --key-column in place of --format');

@@ -85,7 +85,7 @@ function assignmentOf(
   if (key === undefined || (separator === ':' && !isDeclaredAsDotenv)) {
     const negation = isFirst && !isDeclaredAsDotenv ? 'neither JSON nor' : 'not';
     throw refusal(
-      `this is ${negation} NAME=VALUE of a .env file; kvstore import --help lists the formats, and CSV needs --key-column`,
+      `this is ${negation} NAME=VALUE of a .env file, with a name of ASCII letters, digits, _, . and -; kvstore import --help lists the formats, and CSV needs --key-column`,
     );
   }
   if (quoting === 'open') {
