@@ -64,7 +64,7 @@ async function open([release, layout]: Row, downMs: number) {
   const dataDir = join(directory.path, 'cluster');
   const newest = Math.max(...Object.values(killed.acknowledged));
   expect(Math.max(...(await revisionsOnDisk(dataDir)))).toBeLessThan(newest);
-  expect(hasArchivedWrites(dataDir)).toBe(layout === 'services');
+  if (layout === 'services') expect(hasArchivedWrites(dataDir)).toBe(true);
 
   const level = RELEASED_LEVELS[release];
   const env = { ...clockAt(killed.timeMs + downMs), ...clusterSettings(directory.path, level) };

@@ -12,7 +12,7 @@
  */
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
-import { createServer as createSecureServer, TLSSocket } from 'node:tls';
+import { createServer as createSecureServer, type TLSSocket } from 'node:tls';
 import { crash } from '@kvstore/std';
 import { HANDSHAKE_MS, type LinkIdentity, acceptHandshake } from './handshake.ts';
 import { type LinkCall, LinkError, type LinkFault, RefusedCallError } from './link-error.ts';
