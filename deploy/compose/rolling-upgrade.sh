@@ -29,7 +29,8 @@ can_stop() {
 }
 
 # The new image refuses a store that is too old for a rolling upgrade, before any container is replaced.
-docker compose run --rm --no-deps --build -T ${KVSTORE_USER:+--env KVSTORE_USER --env KVSTORE_PASSWORD} --entrypoint kvstore init \
+docker compose build secrets
+docker compose run --rm --no-deps -T ${KVSTORE_USER:+--env KVSTORE_USER --env KVSTORE_PASSWORD} --entrypoint kvstore init \
   member can-stop "$(node_of "$(matching '^consensus-' | head -n 1)")" --wait "${CAN_STOP_WAIT-5m}" </dev/null
 
 # The services that exit are replaced as well, or the next `up` would restart all that depends on them.

@@ -42,7 +42,12 @@ async function expectUpgraded(cluster: Project, client: ComposeWriter): Promise<
 /** Returns the events of the project's servers stopping and becoming healthy during `action`. */
 async function eventsDuring(action: () => Promise<unknown>): Promise<readonly string[]> {
   const format = '--format={{.Action}} {{index .Actor.Attributes "com.docker.compose.service"}}';
-  const filters = ['label=com.docker.compose.project=kvstore', 'event=die', 'event=health_status'];
+  const filters = [
+    'label=com.docker.compose.project=kvstore',
+    'label=com.docker.compose.oneoff=False',
+    'event=die',
+    'event=health_status',
+  ];
   const events = engine.spawn([
     'docker',
     'events',
