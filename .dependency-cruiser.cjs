@@ -182,6 +182,8 @@ module.exports = {
       severity: 'error',
       from: { path: '^libs/[^/]+/(std|raft|lsm|state-machine)/src', pathNot: TEST },
       to: {
+        // The checksums are pure functions.
+        pathNot: 'node_modules/(@node-rs/crc32|hash-wasm)/',
         dependencyTypes: [
           'core',
           'npm',
