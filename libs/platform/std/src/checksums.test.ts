@@ -3,7 +3,6 @@ import { nextChain } from './chain.ts';
 import { crc32c } from './crc32c.ts';
 import { type Chain, chain, logIndex, term } from './identity.ts';
 import { encodeUtf8 } from './utf8.ts';
-import { DATA_BYTES as XXH32_BYTES } from './xxh32-module.ts';
 import { xxh32 } from './xxh32.ts';
 
 describe('CRC-32C', () => {
@@ -87,11 +86,10 @@ describe('XXH32', () => {
     expect(xxh32(encodeUtf8('Nobody inspects the spammish repetition'))).toBe(0xe229_3b2f);
   });
 
-  test('is the same with the module and without it, for any length and seed', () => {
-    // Input that exceeds the module's memory is hashed entirely in JavaScript.
-    const all = Uint8Array.from({ length: XXH32_BYTES + 40 }, (_, i) => (i * i) >>> 3);
+  test('follows the specification for any length and seed', () => {
+    const all = Uint8Array.from({ length: 100_040 }, (_, i) => (i * i) >>> 3);
     const lengths = [...Array(40).keys()].map((n) => 500 + n);
-    for (const length of [...lengths, 100_003, XXH32_BYTES - 1, XXH32_BYTES, XXH32_BYTES + 33]) {
+    for (const length of [...lengths, 100_003]) {
       const bytes = all.subarray(3, 3 + length);
       for (const seed of [0, 0xffff_fffe]) {
         expect([length, seed, xxh32(bytes, seed)]).toEqual([length, seed, reference(bytes, seed)]);

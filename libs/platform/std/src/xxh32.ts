@@ -1,20 +1,13 @@
 /**
  * XXH32 (xxHash specification 0.1.1): a fast 32-bit hash for chains and Bloom filters. Not a MAC.
  */
-import { DATA_BYTES, STRIPE_BYTES, xxh32Module } from './xxh32-module.ts';
 
 const P1 = 0x9e37_79b1;
 const P2 = 0x85eb_ca77;
 const P3 = 0xc2b2_ae3d;
 const P4 = 0x27d4_eb2f;
 const P5 = 0x1656_67b1;
-/**
- * Inputs of at least this size are hashed with a WebAssembly module, if they fit into its memory.
- * For smaller inputs JavaScript is faster, because the module needs a copy of the bytes.
- */
-const MODULE_BYTES_MIN = 512;
-const { memory, run } = xxh32Module(P1, P2);
-const data = new Uint8Array(memory.buffer);
+const STRIPE_BYTES = 16;
 // `Math.imul` is cached, because in a `vm` context, the lookup of a global costs far more than the
 // multiplication.
 const { imul } = Math;
@@ -40,12 +33,7 @@ function round(lane: number, input: number): number {
 export function xxh32(bytes: Uint8Array, seed = 0, length = bytes.length): number {
   let at = 0;
   let hash: number;
-  if (length >= MODULE_BYTES_MIN && bytes.length <= DATA_BYTES) {
-    data.set(bytes);
-    at = length - (length % STRIPE_BYTES);
-    // The module hashes the whole 16-byte stripes, as the next branch does in JavaScript.
-    hash = run(0, at, seed);
-  } else if (length >= STRIPE_BYTES) {
+  if (length >= STRIPE_BYTES) {
     let a = (seed + P1 + P2) | 0;
     let b = (seed + P2) | 0;
     let c = seed | 0;
