@@ -50,3 +50,25 @@ withOpenssl.each(['http/protobuf', 'grpc'] as const)(
     }
   },
 );
+
+withOpenssl('grpc refuses a certificate for another address', async () => {
+  const authority = new Authority(folder.path, 'other-address');
+  const server = authority.issue('server', {
+    name: 'server',
+    names: 'IP:127.0.0.2,DNS:otlp.invalid',
+  });
+  const tls = { ca: String(authority.ca), cert: String(server.cert), key: String(server.key) };
+  const receiver = await startGrpcReceiver(tls);
+  process.env = { ...env, OTEL_EXPORTER_OTLP_CERTIFICATE: authority.caFile };
+  const settings = { endpoint: receiver.url, version: '', cluster: '', gateway: '' };
+  const exporter = otlpExporter({ ...settings, protocol: 'grpc' }, { event: () => undefined });
+  try {
+    const failure = new Promise((resolve) =>
+      exporter.export([], ({ error }) => resolve(error?.message)),
+    );
+    expect(await failure).toContain("IP: 127.0.0.1 is not in the cert's list");
+  } finally {
+    await exporter.shutdown();
+    receiver.close();
+  }
+});

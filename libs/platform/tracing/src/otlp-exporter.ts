@@ -4,7 +4,9 @@
  * gRPC exporter opens its own, so this file passes it the TLS files and the proxy. Encoding,
  * compression, time limits and retries stay with the SDK, because OTLP specifies them.
  */
-import { credentials } from '@grpc/grpc-js';
+import { isIP } from 'node:net';
+import { checkServerIdentity } from 'node:tls';
+import { type ChannelCredentials, credentials } from '@grpc/grpc-js';
 import { ExportResultCode } from '@opentelemetry/core';
 import { OTLPTraceExporter as GrpcExporter } from '@opentelemetry/exporter-trace-otlp-grpc';
 import { OTLPTraceExporter as JsonExporter } from '@opentelemetry/exporter-trace-otlp-http';
@@ -114,12 +116,11 @@ function secureGrpc(url: string, tls: ReadTls): SpanExporter {
       const files = tls();
       if (current?.files !== files) {
         current?.exporter.shutdown().catch(() => undefined);
-        const { ca, key, cert } = tlsOptions(files);
-        const [root, ownKey, chain] = [ca, key, cert].map((pem) => (pem ? Buffer.from(pem) : null));
+        const host = withoutBrackets(new URL(url).hostname);
         const exporter = new GrpcExporter({
           url,
           userAgent,
-          credentials: credentials.createSsl(root, ownKey, chain),
+          credentials: credentialsFor(host, files),
         });
         current = { files, exporter };
       }
@@ -127,4 +128,22 @@ function secureGrpc(url: string, tls: ReadTls): SpanExporter {
     },
     shutdown: async () => current?.exporter.shutdown(),
   };
+}
+
+/**
+ * grpc-js always sends a server name (SNI), and Node.js refuses an IP address as one. So an address
+ * gets a placeholder, and the certificate is still checked against the address. The exporter takes
+ * no channel options, so the credentials add the one for that name.
+ */
+function credentialsFor(host: string, files: TlsFiles): ChannelCredentials {
+  const { ca, key, cert } = tlsOptions(files);
+  const [root, ownKey, chain] = [ca, key, cert].map((pem) => (pem ? Buffer.from(pem) : null));
+  const secure = credentials.createSsl(root, ownKey, chain, {
+    checkServerIdentity: (_, certificate) => checkServerIdentity(host, certificate),
+  });
+  if (isIP(host) === 0) return secure;
+  const createConnector = secure._createSecureConnector.bind(secure);
+  secure._createSecureConnector = (target, options, call) =>
+    createConnector(target, { ...options, 'grpc.ssl_target_name_override': 'otlp.invalid' }, call);
+  return secure;
 }
