@@ -3,13 +3,13 @@
 # Without arguments it is one durable node on the container's 127.0.0.1. Data belongs into the volume /data.
 
 # Picks out the package files, so that the layer of `npm ci` stays cached when only sources change.
-FROM node:24-slim AS manifests
+FROM node:26-slim AS manifests
 WORKDIR /app
 COPY . .
 RUN mkdir /manifests && cp --parents package.json package-lock.json */*/package.json libs/*/*/package.json /manifests \
     && chmod -R u=rwX,go=rX /manifests
 
-FROM node:24-slim AS build
+FROM node:26-slim AS build
 WORKDIR /app
 COPY --from=manifests /manifests ./
 # Without install scripts: the only one that matters fetches Node.js, which the image has.
@@ -27,7 +27,7 @@ RUN cp -r --parents LICENSE deploy docs scripts/compose* dist/package \
     && install deploy/image/healthcheck.sh /out/kvstore-healthcheck
 
 # It has the bundles and the files that they read, and no node_modules.
-FROM node:24-slim
+FROM node:26-slim
 WORKDIR /app
 ENV NODE_ENV=production KV_IMAGE=true
 COPY --from=build /app/dist/package ./

@@ -41,6 +41,7 @@ const EXTERNAL = [
   '@nestjs/platform-express',
   '@nestjs/websockets',
   'amqp-connection-manager',
+  'amqplib',
   'class-transformer',
   'class-validator',
   'ioredis',
@@ -118,7 +119,7 @@ const WITHOUT_UNUSED_CALLS = {
 export const FOR_NODE = {
   format: 'esm',
   platform: 'node',
-  target: 'node24',
+  target: 'node26',
   // Why not identifiers: stack traces would be useless.
   minifyWhitespace: true,
   minifySyntax: true,

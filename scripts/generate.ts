@@ -12,7 +12,6 @@ const ROOT = join(import.meta.dirname, '..');
 const STEPS = [
   { name: 'api', command: 'node scripts/api/generate.ts', needs: [] },
   { name: 'go', command: 'node scripts/api/go-stubs.ts', needs: GO_GENERATORS },
-  { name: 'lock', command: 'node scripts/lock/main.ts', needs: [] },
   { name: 'manifests', command: 'npm run -s manifests', needs: ['helm'] },
   { name: 'reference', command: 'npm run -s reference', needs: [] },
 ];

@@ -6,7 +6,7 @@ if (process.platform === 'win32') {
   );
   process.exit(1);
 }
-var need = [24, 15];
+var need = [26, 10];
 var have = process.versions.node.split('.').map(Number);
 if (have[0] < need[0] || (have[0] === need[0] && have[1] < need[1])) {
   process.stderr.write(

@@ -48,7 +48,7 @@ function kvstore(...words: readonly string[]) {
   return { status, out: stdout.trim(), notices: stderr.trim().split('\n').filter(Boolean) };
 }
 
-test.each(['v24.15.0', 'v24.21.0', 'v26.0.0'])('Node.js %s from PATH is used', (version) => {
+test.each(['v26.10.0', 'v26.15.1', 'v27.0.0'])('Node.js %s from PATH is used', (version) => {
   script('bin/node', nodeOf(version));
   const { status, out, notices } = kvstore('start', '--data-dir', 'a b');
   expect([status, notices]).toEqual([0, []]);
@@ -61,20 +61,23 @@ const npmOf = (refuse = ''): string =>
    d="$3/node_modules/\${last%@*}/bin"; mkdir -p "$d"; v=v\${last##*[@^]}
    printf '%s\\n' '#!/bin/sh' "[ \\"\\$1\\" = --version ] && echo $v || echo \\"$v \\$*\\"" > "$d/node"; chmod +x "$d/node"`;
 
-test.each(['v20.20.2', 'v24.14.9'])('instead of %s the tested release is fetched, once', (old) => {
-  script('bin/node', nodeOf(old));
-  script('bin/npm', npmOf());
-  const first = kvstore('start');
-  expect(first.notices).toEqual([expect.stringContaining(`found ${old}: fetching it`)]);
-  expect(first.out).toMatch(new RegExp(`^v${tested} .* start$`));
-  rmSync(join(directory, 'bin/npm'));
-  expect(kvstore('start')).toEqual({ ...first, notices: [] });
-});
+test.each(['v20.20.2', 'v24.23.0', 'v26.9.0'])(
+  'instead of %s the tested release is fetched, once',
+  (old) => {
+    script('bin/node', nodeOf(old));
+    script('bin/npm', npmOf());
+    const first = kvstore('start');
+    expect(first.notices).toEqual([expect.stringContaining(`found ${old}: fetching it`)]);
+    expect(first.out).toMatch(new RegExp(`^v${tested} .* start$`));
+    rmSync(join(directory, 'bin/npm'));
+    expect(kvstore('start')).toEqual({ ...first, notices: [] });
+  },
+);
 
 test('a machine that the tested release has no package for gets another suitable release', () => {
   script('bin/node', nodeOf('v20.20.2'));
   script('bin/npm', npmOf(`case $last in *@${tested}) exit 1 ;; esac`));
-  expect(kvstore('start').out).toMatch(/^v24\.15 .* start$/);
+  expect(kvstore('start').out).toMatch(/^v26\.10 .* start$/);
 });
 
 test('when Node.js cannot be fetched, the last line says what to do', () => {
@@ -82,7 +85,7 @@ test('when Node.js cannot be fetched, the last line says what to do', () => {
   script('bin/npm', 'exit 1');
   const { status, out, notices } = kvstore('start');
   expect([status, out]).toEqual([1, '']);
-  expect(notices.at(-1)).toContain('Install Node.js 24.15 or later');
+  expect(notices.at(-1)).toContain('Install Node.js 26.10 or later');
   expect(readdirSync(join(directory, 'package/dist/package'))).toEqual(['dist']);
 });
 
@@ -102,7 +105,7 @@ test('a package that was not built says so', () => {
 });
 
 test("a program in the foreground of npm's shell is asked to exit with that shell", () => {
-  script('bin/node', `[ "$1" = --version ] && echo v24.15.0 || echo "shell $KV_SHELL"`);
+  script('bin/node', `[ "$1" = --version ] && echo v26.10.0 || echo "shell $KV_SHELL"`);
   const run = (npm_lifecycle_script: string) => {
     const { pid, stdout } = spawnSync('sh', ['-c', npm_lifecycle_script], {
       env: { ...env(), npm_lifecycle_script },
@@ -120,7 +123,7 @@ test("a program in the foreground of npm's shell is asked to exit with that shel
 test('the launcher changes no inherited variable', () => {
   const inherited = { version: 'a', node: 'b', program: 'c', package: 'd' };
   const print = 'echo $version $node $program $package';
-  script('bin/node', `[ "$1" = --version ] && echo v24.15.0 || ${print}`);
+  script('bin/node', `[ "$1" = --version ] && echo v26.10.0 || ${print}`);
   const { stdout } = spawnSync('sh', ['-c', 'kvstore lock'], { env: { ...env(), ...inherited } });
   expect(String(stdout)).toBe('a b c d\n');
 });

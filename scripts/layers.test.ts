@@ -142,7 +142,7 @@ describe('the layer rules', () => {
     const { status, stderr } = spawnSync(process.execPath, ['-e', old], { encoding: 'utf8' });
     expect(status).toBe(1);
     expect(stderr.trim().split('\n')).toHaveLength(1);
-    expect(stderr).toContain('needs Node.js >= 24.15');
+    expect(stderr).toContain('needs Node.js >= 26.10');
     expect(execFileSync(process.execPath, [guard], { encoding: 'utf8' })).toBe('');
   });
 });

@@ -1,5 +1,5 @@
 /**
- * npm runs this after `npm ci` and before it packs, on any system and on Node.js 18 or later.
+ * npm runs this after `npm ci` and before it packs, on any system, and also on a Node.js that is too old.
  * The script links the pinned Node.js as `node_modules/.bin/node`, and builds the package if that is being packed.
  *
  * Why not the package `node`: it fails the whole installation where its version has no binary (ADR 7).
@@ -9,8 +9,8 @@ import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-const PINNED = '24.23.0';
-const OLDEST = '24.15';
+const PINNED = '26.15.1';
+const OLDEST = '26.10';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const link = join(root, 'node_modules/.bin/node');

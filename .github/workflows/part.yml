@@ -20,7 +20,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       # Tests mount small file systems and create network namespaces. The init process reaps what they kill.
       # Under cgroup v2, only a cgroup beside the container's own can have a memory limit.
       options: --privileged --init --cgroupns=host

@@ -61,7 +61,12 @@ export async function grpcSender(system: Server): Promise<Sender<GrpcRequest>> {
   const trusted = Buffer.from(getCACertificates('default').join('\n'));
   const security =
     shown === undefined ? credentials.createInsecure() : credentials.createSsl(trusted);
-  const client = new Client(grpc, security);
+  // grpc-js would send the address as the server name, which Node.js refuses.
+  const client = new Client(
+    grpc,
+    security,
+    shown && { 'grpc.ssl_target_name_override': 'localhost' },
+  );
   const metadata = Metadata.fromHttp2Headers({ ...shown?.grpc });
   const same = (bytes: Buffer): Buffer => bytes;
   return {

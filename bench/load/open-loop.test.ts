@@ -2,7 +2,7 @@ import { VirtualTime } from '@kvstore/testing';
 import { runOpenLoop } from './open-loop.ts';
 
 /** Lets all pending promise callbacks run. */
-const settle = (): Promise<void> => new Promise(setImmediate);
+const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 async function pass(time: VirtualTime, ms: number): Promise<void> {
   for (const endMs = time.nowMs + ms; time.nowMs < endMs;) {

@@ -33,7 +33,6 @@ afterAll(directory.remove);
 const RUNTIMES = [
   ['this Node.js', process.execPath],
   ['Node.js 20 (KV_NODE_20)', process.env['KV_NODE_20'] ?? ''],
-  ['the newest Node.js (KV_NEWEST_NODE)', process.env['KV_NEWEST_NODE'] ?? ''],
 ] as const;
 
 for (const [title, node] of RUNTIMES) {

@@ -5,7 +5,7 @@ import { request } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { eventually, needs } from '@kvstore/testing';
+import { eventually } from '@kvstore/testing';
 import { preloaded } from '../faults/preloaded/preloaded.ts';
 import { writeSetting } from '../faults/preloaded/settings.ts';
 import { ClusterProcess, LAYOUTS } from '../support/cluster-process.ts';
@@ -144,16 +144,6 @@ test('a thread that dies ends the node', async () => {
   writeSetting(folder, 'thread-fault', 'throw');
   expect(await node.exited()).toBe(1);
   expect(node.output).toContain('a fault of the test');
-});
-
-test('a Node.js that cannot pass connections serves with one thread, and says so', async () => {
-  const oldest = process.env['KV_OLDEST_NODE'];
-  needs(oldest !== undefined, 'KV_OLDEST_NODE');
-  const program = [oldest, join(root, 'dist/standalone/main.js')] as const;
-  const node = await NodeProcess.start(optionsWith({ program }));
-  expect((await send(node.url('a'), 'PUT', 'v')).status).toBeLessThan(300);
-  expect(await node.stop()).toBe(0);
-  expect(node.output).toContain('runs 1 gateway thread instead of 4');
 });
 
 test('a member is not ready on any thread after SIGUSR2, and is killed when a thread hangs', async () => {

@@ -43,7 +43,9 @@ export function startArchiver(options: ArchiveOptions): ArchiveReport {
   const streams = { source: sequencer.archive, connection, cluster, group, frames };
   // With encryption at rest, track which encryption keys the archive's streams use.
   const keys = keyring && new ArchiveKeys({ ...streams, keyring });
-  const refreshKeys = (): void => void keys?.refresh().catch(onFatal);
+  const refreshKeys = (): void => {
+    keys?.refresh().catch(onFatal);
+  };
   let outage: { readonly sinceMs: number; readonly text: string } | undefined;
   const archiver = new Archiver({
     ...streams,

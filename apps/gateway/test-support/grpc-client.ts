@@ -21,8 +21,12 @@ export class GrpcTestClient {
   readonly #service = loadProto().service;
 
   constructor(port: number, security = credentials.createInsecure()) {
-    // The default is 4 MiB.
-    const options = { 'grpc.max_receive_message_length': 24 * 1024 * 1024 };
+    const options = {
+      // The default is 4 MiB.
+      'grpc.max_receive_message_length': 24 * 1024 * 1024,
+      // grpc-js would send the address as the server name, which Node.js refuses.
+      ...(security._isSecure() && { 'grpc.ssl_target_name_override': 'localhost' }),
+    };
     this.#client = new Client(`127.0.0.1:${port}`, security, options);
   }
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { fromJson, toJson } from '../src/model/json.ts';
 
 test('a name with an escape is not confused with a name from an earlier text', () => {
@@ -10,7 +10,7 @@ test('a name with an escape is not confused with a name from an earlier text', (
   ]);
 });
 
-test('random values with escaped names are read as they were written', () => {
+test('random values with escaped names are read as they were written', async () => {
   const name = fc.constantFrom('a', '\\', '"', '\n', 'a\\', 'a"', '\\":', '__proto__', '1');
   const { value } = fc.letrec((tie) => ({
     value: fc.oneof(
@@ -25,7 +25,7 @@ test('random values with escaped names are read as they were written', () => {
     const text = JSON.stringify(written, null, indent);
     expect(JSON.stringify(fromJson(text), null, indent)).toBe(text);
   });
-  fc.assert(roundTrip, { numRuns: 1_000 });
+  await fc.assert(roundTrip, { numRuns: 1_000 });
 });
 
 test('a text with escaped names may have any depth, and its syntax is checked', () => {
@@ -48,9 +48,9 @@ test.each([
     expect(toJson(fromJson(document))).toBe(document);
 });
 
-test('random integers keep their digits', () => {
+test('random integers keep their digits', async () => {
   const roundTrip = fc.property(fc.bigInt({ min: -(2n ** 80n), max: 2n ** 80n }), (integer) => {
     expect(toJson(fromJson(`{"id":\n${integer} }`))).toBe(`{"id":${integer}}`);
   });
-  fc.assert(roundTrip, { numRuns: 1_000 });
+  await fc.assert(roundTrip, { numRuns: 1_000 });
 });

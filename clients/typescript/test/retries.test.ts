@@ -215,5 +215,5 @@ test('addresses are checked before anything is sent', () => {
     expect(() => new KvClient(wrong)).toThrow(KvError);
   }
   expect(() => new KvClient([])).toThrow('at least one gateway');
-  expect(() => new KvClient('x:80', { timeout: '5 s' as '5s' })).toThrow('not a duration');
+  expect(() => new KvClient('x:80', { timeout: '5 s' })).toThrow('not a duration');
 });

@@ -16,7 +16,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DecodeError } from '@kvstore/std';
 
 export interface HostileDecoder<Value> {
@@ -85,13 +85,13 @@ export function hostileBytes<Value>(name: string, decoder: HostileDecoder<Value>
       for (const sample of samples) for (const bytes of exaggerations(sample)) attempt(bytes);
     });
 
-    test('random bytes, alone and after a prefix of a valid encoding', () => {
+    test('random bytes, alone and after a prefix of a valid encoding', async () => {
       const begun = fc.record({
         sample: fc.constantFrom(...samples),
         cut: fc.nat(),
         rest: fc.uint8Array({ maxLength: RANDOM_BYTES_MAX }),
       });
-      fc.assert(
+      await fc.assert(
         fc.property(begun, ({ sample, cut, rest }) => {
           attempt(rest);
           attempt(Uint8Array.from([...sample.subarray(0, cut % (sample.length + 1)), ...rest]));

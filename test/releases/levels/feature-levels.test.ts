@@ -546,7 +546,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
     if (random.below(12) === 0) {
       const of = { ...write, namespace: 'default' };
       const upload = (lastUpload = Math.max(lastUpload + 1, index * 1024));
-      const [count, bytes] = pick([1, 3], [1, 3], [2, 200_000]) as [number, number];
+      const [count, bytes] = pick<[number, number]>([1, 3], [1, 3], [2, 200_000]);
       const value = {
         value: new Uint8Array(0),
         uploaded: { chunks: { upload, count, bytes: count * bytes }, checksum: 7 },

@@ -1,8 +1,8 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { membersOf, minifyJson } from './json-text.ts';
 
-test('minifying JSON removes nothing but the white space between tokens', () => {
-  fc.assert(
+test('minifying JSON removes nothing but the white space between tokens', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       const minified = minifyJson(JSON.stringify(value, undefined, 1));
       expect(Buffer.from(minified).toString()).toBe(JSON.stringify(value));

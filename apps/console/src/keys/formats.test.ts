@@ -1,8 +1,8 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { compactJson, indentJson, languageOf, membersOf } from './formats.ts';
 
-test('JSON is laid out as JSON.stringify does it', () => {
-  fc.assert(
+test('JSON is laid out as JSON.stringify does it', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 5 }), (value) => {
       const [compact, indented] = [JSON.stringify(value), JSON.stringify(value, undefined, 2)];
       expect([indentJson(compact), compactJson(indented)]).toEqual([indented, compact]);
@@ -24,8 +24,8 @@ test.each([
   expect(languageOf(type, key)).toBe(language);
 });
 
-test('the members of an object are those that JSON.parse finds', () => {
-  fc.assert(
+test('the members of an object are those that JSON.parse finds', async () => {
+  await fc.assert(
     fc.property(fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 3 })), (object) => {
       expect([...membersOf(JSON.stringify(object, undefined, 2))!]).toEqual(
         Object.entries(object).map(([name, value]) => [name, JSON.stringify(value)]),

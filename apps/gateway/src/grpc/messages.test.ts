@@ -1,5 +1,5 @@
 /** Compares our codec with that of proto-loader for the same declaration. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ProtoReader, ProtoWriter } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
 import { checksumOf } from '@kvstore/service';
@@ -40,7 +40,7 @@ function readConditions(given: object | undefined): object | undefined {
   return { ...defaults, mod_revision_in: [], mod_revision_not_in: [], ...given };
 }
 
-test('a PutRequest is read as it was written', () => {
+test('a PutRequest is read as it was written', async () => {
   const messages = fc.record({
     namespace: texts,
     key: texts,
@@ -52,7 +52,7 @@ test('a PutRequest is read as it was written', () => {
     lease: numbers,
     conditions,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(messages, (message) => {
       const read = readPut(request('Put', message));
       expect(Buffer.from(read.key)).toEqual(Buffer.from(message.key));
@@ -70,7 +70,7 @@ test('a PutRequest is read as it was written', () => {
   );
 });
 
-test('a GetRequest and a DeleteRequest are read as they were written', () => {
+test('a GetRequest and a DeleteRequest are read as they were written', async () => {
   const gets = fc.record({
     namespace: texts,
     key: texts,
@@ -78,7 +78,7 @@ test('a GetRequest and a DeleteRequest are read as they were written', () => {
     min_revision: numbers,
     revision: numbers,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(gets, (message) => {
       const name = message.consistency.toLowerCase() as keyof typeof ConsistencyNumber;
       expect(readGet(request('Get', message))).toEqual({
@@ -95,7 +95,7 @@ test('a GetRequest and a DeleteRequest are read as they were written', () => {
     idempotency_key: texts,
     conditions,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(deletes, (message) => {
       expect(readDelete(request('Delete', message))).toEqual({
         ...message,
@@ -126,7 +126,7 @@ function shownTimes(of: { createdAt: number; updatedAt: number; expiresAt: numbe
   };
 }
 
-test('clients decode responses as they were written', () => {
+test('clients decode responses as they were written', async () => {
   const entries = fc.record({
     value: fc.uint8Array({ maxLength: 40_000 }),
     contentType: texts,
@@ -135,7 +135,7 @@ test('clients decode responses as they were written', () => {
     lease: fc.option(fc.integer({ min: 1, max: 2 ** 50 }), { nil: undefined }),
     times,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(names, entries, ({ namespace, key }, { numbers: [a, b, c, d], times, ...rest }) => {
       const name = { namespace, key: Buffer.from(key) };
       const list = Object.entries(rest.tags).map(([name, value]) => ({ name, value }));
@@ -185,8 +185,8 @@ test('clients decode responses as they were written', () => {
 
 const readers = { Put: readPut, Get: readGet, Delete: readDelete };
 
-test('random bytes decode to a message or throw DecodeError', () => {
-  fc.assert(
+test('random bytes decode to a message or throw DecodeError', async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(...Object.values(readers)), fc.uint8Array(), (read, bytes) => {
       try {
         read(Buffer.from(bytes));

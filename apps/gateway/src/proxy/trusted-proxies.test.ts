@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { TrustedProxies } from './trusted-proxies.ts';
 
 const NETWORKS = ['10.0.0.0/8', '192.0.2.7', 'fd00::/8'];
@@ -44,11 +44,11 @@ test.each([
   expect(proxies.read(undefined, header).spiffeId).toBe(id);
 });
 
-test('nothing that a client sends before the entry of the proxy is mistaken for that entry', () => {
+test('nothing that a client sends before the entry of the proxy is mistaken for that entry', async () => {
   const pieces = ['"', '\\', ',', ';', ' ', 'Subject=', 'URI=', ROOT, '10.0.0.1', '198.51.100.9'];
   const sent = fc.array(fc.constantFrom(...pieces)).map((each) => each.join(''));
   const appended = fc.constantFrom(OF_SIDECAR, `Hash=0a1b;URI=${ANN}`);
-  fc.assert(
+  await fc.assert(
     fc.property(sent, appended, (before, element) => {
       const { address, spiffeId } = proxies.read(`${before}, 203.0.113.1`, `${before},${element}`);
       expect(address).toBe('203.0.113.1');

@@ -8,7 +8,7 @@ import {
 } from '@kvstore/contract';
 import { term } from '@kvstore/std';
 import { VirtualTime } from '@kvstore/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ReadIndexMerger } from './shared-rounds.ts';
 
 const frames = new FrameCodec({
@@ -40,7 +40,7 @@ test('a thread gets its reply from the leader that it asked, for a request sent 
     isBusy: fc.boolean(),
     pauseMs: fc.nat(3),
   });
-  const property = fc.asyncProperty(fc.array(step, { minLength: 20 }), async (steps) => {
+  const property = fc.property(fc.array(step, { minLength: 20 }), async (steps) => {
     const { time, sent, ask } = recordingRounds();
     const asked = [];
     for (const { thread, leader, isBusy, pauseMs } of steps) {

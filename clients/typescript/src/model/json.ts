@@ -106,7 +106,7 @@ const MANY_DIGITS = new RegExp('\\d'.repeat(16));
 const LONG_INTEGERS = /(?:^|[\s,:[])(-?\d{16,})(?![\d.eE])/g;
 
 /**
- * `JSON.parse`, with exact integers, and a workaround for a bug in Node.js 24 and 25: a member name
+ * `JSON.parse`, with exact integers, and a workaround for a bug of Node.js 24 to 26.10: a member name
  * that contains an escape may be replaced with a name from previously parsed text (nodejs/node#63785).
  */
 export function fromJson(text: string): unknown {

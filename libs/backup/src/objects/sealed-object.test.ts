@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BackupError } from '../backup-error.ts';
 import { BackupKey } from './backup-key.ts';
 import { compressFrame, FRAME_BYTES } from './frame-compression.ts';
@@ -41,7 +41,7 @@ test.each([0, 1, FRAME_BYTES - 1, FRAME_BYTES, FRAME_BYTES + 1, 2 * FRAME_BYTES 
 test('parts of any size, and empty ones, make no difference', async () => {
   const sizes = fc.array(fc.nat(40), { maxLength: 20 });
   await fc.assert(
-    fc.asyncProperty(sizes, fc.integer({ min: 1, max: 50 }), async (lengths, partBytes) => {
+    fc.property(sizes, fc.integer({ min: 1, max: 50 }), async (lengths, partBytes) => {
       async function* parts() {
         for (const length of lengths) yield new Uint8Array(length).fill(length);
       }

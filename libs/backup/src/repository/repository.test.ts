@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { logIndex } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import { MemoryTarget } from '../target/memory-target.test-support.ts';
@@ -207,7 +207,7 @@ describe('the log', () => {
       length: fc.integer({ min: 1, max: 20 }),
     });
     await fc.assert(
-      fc.asyncProperty(some, async ({ pieces, first, length }) => {
+      fc.property(some, async ({ pieces, first, length }) => {
         target.objects.clear();
         const last = first + length - 1;
         const there = new Set<number>();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BackupError } from '../backup-error.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
 import { recordOf } from '../repository/records.test-support.ts';
@@ -53,8 +53,8 @@ test('weeks begin on Monday, also across a year', () => {
   expect(periodsOf(Date.parse('2027-01-03T23:00:00Z')).week).toBe('2027-01-04');
 });
 
-test('the newest backup is always kept, and never more than the rule allows', () => {
-  fc.assert(
+test('the newest backup is always kept, and never more than the rule allows', async () => {
+  await fc.assert(
     fc.property(histories, rules, (backups, rule) => {
       const kept = selectByCalendar(backups, rule);
       expect(kept[0]).toBe(backups.at(-1));
@@ -70,8 +70,8 @@ test('the newest backup is always kept, and never more than the rule allows', ()
   );
 });
 
-test('applying the rule after every backup keeps the same backups as applying it once', () => {
-  fc.assert(
+test('applying the rule after every backup keeps the same backups as applying it once', async () => {
+  await fc.assert(
     fc.property(histories, rules, (backups, rule) => {
       let kept: readonly BackupRecord[] = [];
       for (const backup of backups) kept = selectByCalendar([...kept, backup], rule);

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { logIndex } from '@kvstore/std';
 import { MemoryTarget } from '../target/memory-target.test-support.ts';
 import { partsOf } from '../objects/parts.test-support.ts';
@@ -76,7 +76,7 @@ test('a crash at any change leaves whole backups, and the next run removes the r
   await prune(repository, rule, nowMs);
   const expected = [...target.objects.keys()].sort();
   await fc.assert(
-    fc.asyncProperty(fc.nat(14), async (changes) => {
+    fc.property(fc.nat(14), async (changes) => {
       await fill(4);
       let left = changes;
       target.onChange = () => {

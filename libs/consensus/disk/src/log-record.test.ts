@@ -61,8 +61,8 @@ test('a truncated record reports its length, and all zeros means unused space', 
   expect(decodeRecord(new Uint8Array(64), 0, SEED)).toEqual({ kind: 'unused' });
 });
 
-test('arbitrary bytes never decode and never throw', () => {
-  fc.assert(
+test('arbitrary bytes never decode and never throw', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 64, maxLength: 200 }), fc.boolean(), (bytes, magic) => {
       if (magic) bytes.set([0x4b, 0x56, 0x52, 0x31]);
       expect(['bad', 'unused']).toContain(decodeRecord(bytes, 0, SEED).kind);

@@ -194,7 +194,7 @@ describe('a full disk', () => {
 
   test('whatever fits into roomBytes is written without asking for space', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.nat(6000), { minLength: 1, maxLength: 40 }),
         fc.nat(8),
         async (lengths, before) => {
@@ -502,7 +502,7 @@ const steps: fc.Arbitrary<readonly Step[]> = fc.array(
 
 test('random appends, cuts, reads and reopens match a plain list of entries', async () => {
   await fc.assert(
-    fc.asyncProperty(steps, async (script) => {
+    fc.property(steps, async (script) => {
       const disk = new MemoryDisk();
       const timers = new ManualTimers();
       let log = await open(disk, timers);

@@ -138,8 +138,8 @@ describe('any message at any replica', () => {
     }),
   });
 
-  test('is answered or dropped, and never throws (unless it is a second leader of the term)', () => {
-    fc.assert(
+  test('is answered or dropped, and never throws (unless it is a second leader of the term)', async () => {
+    await fc.assert(
       fc.property(fc.array(message, { maxLength: 30 }), fc.nat(3), (messages, situation) => {
         const node = new DrivenNode({ log: situation === 1 ? logOf(1, 1, 2) : [] });
         if (situation === 2) node.lead();

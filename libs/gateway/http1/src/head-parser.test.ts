@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HeadParser } from './head-parser.ts';
 
 const HEAD_BYTES_MAX = 400;
@@ -35,8 +35,8 @@ const head = fc
   })
   .filter(({ text }) => text.length < HEAD_BYTES_MAX);
 
-test('a complete head is parsed at any offset, whatever follows it', () => {
-  fc.assert(
+test('a complete head is parsed at any offset, whatever follows it', async () => {
+  await fc.assert(
     fc.property(head, fc.nat(20), fc.string({ maxLength: 20 }), (sent, before, behind) => {
       const all = bytes('\r'.repeat(before) + sent.text + behind);
       expect(parser.parse(all, before)).toBe('whole');
@@ -48,8 +48,8 @@ test('a complete head is parsed at any offset, whatever follows it', () => {
   );
 });
 
-test('every prefix of a valid head is partial, and only input that cannot be completed is unusual', () => {
-  fc.assert(
+test('every prefix of a valid head is partial, and only input that cannot be completed is unusual', async () => {
+  await fc.assert(
     fc.property(head, ({ text }) => {
       for (let length = 0; length < text.length; length++) {
         expect(parser.parse(bytes(text.slice(0, length)), 0)).toBe('partial');
@@ -69,8 +69,8 @@ test('a head that reaches the bound is unusual, whole or not', () => {
   expect(parser.parse(bytes(text(fits + 1).slice(0, HEAD_BYTES_MAX)), 0)).toBe('unusual');
 });
 
-test('no input makes the parser throw, read past the end, or accept an incomplete head', () => {
-  fc.assert(
+test('no input makes the parser throw, read past the end, or accept an incomplete head', async () => {
+  await fc.assert(
     fc.property(head, fc.uint8Array({ maxLength: 8 }), fc.nat(300), ({ text }, noise, at) => {
       const all = bytes(text);
       all.set(noise.subarray(0, Math.max(0, all.length - at)), Math.min(at, all.length));

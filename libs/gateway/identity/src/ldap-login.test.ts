@@ -84,7 +84,7 @@ const PATIENT = { timeoutMs: 60_000 };
 const answering = (code: number) =>
   against((socket) => {
     // In a short request, the message id is the fifth byte.
-    socket.once('data', (request) => socket.end(bindResponse(request[4] ?? 0, code)));
+    socket.once('data', (request: Buffer) => socket.end(bindResponse(request[4] ?? 0, code)));
   }, PATIENT);
 
 test('a server that does not say whether the password is right is unavailable', async () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ByteWriter, DecodeError, encodeUtf8, logTimeMs, revision } from '@kvstore/std';
 import {
   commandBytesMax,
@@ -81,8 +81,8 @@ const comparable = (each: Command): unknown =>
   );
 
 describe('commands', () => {
-  test('decode to what was encoded, within the promised size', () => {
-    fc.assert(
+  test('decode to what was encoded, within the promised size', async () => {
+    await fc.assert(
       fc.property(command, (each) => {
         const bytes = encode(each);
         expect(comparable(decodeCommand(bytes))).toEqual(comparable(each as Command));
@@ -91,8 +91,8 @@ describe('commands', () => {
     );
   });
 
-  test('any other bytes are a malformed command or a newer one, never another error', () => {
-    fc.assert(
+  test('any other bytes are a malformed command or a newer one, never another error', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
         try {
           decodeCommand(bytes);
@@ -104,11 +104,12 @@ describe('commands', () => {
     );
   });
 
-  test('what belongs to level 3 is unknown in a command of level 2', () => {
+  test('what belongs to level 3 is unknown in a command of level 2', async () => {
     const none = { namespace: 'a', principal: '', idempotencyKey: undefined };
+    const [sample] = await fc.sample(put, { numRuns: 1, seed: 5 });
     const reasons = [
       { kind: 'lease-grant' as const, ...none, ttlMs: 5 },
-      { ...fc.sample(put, { numRuns: 1, seed: 5 })[0]!, ttlMs: undefined, lease: 4 },
+      { ...sample!, ttlMs: undefined, lease: 4 },
     ].map((each) => {
       const bytes = encode(each);
       expect(bytes[0]).toBe(3);
@@ -121,8 +122,9 @@ describe('commands', () => {
     ]);
   });
 
-  test('every truncation of a command is malformed', () => {
-    const bytes = encode(fc.sample(put, { numRuns: 1, seed: 5 })[0]!);
+  test('every truncation of a command is malformed', async () => {
+    const [sample] = await fc.sample(put, { numRuns: 1, seed: 5 });
+    const bytes = encode(sample!);
     for (let length = 0; length < bytes.length; length++) {
       expect(decodeCommand(bytes.subarray(0, length)).kind).toBe('malformed');
     }
@@ -161,8 +163,8 @@ function batchOf(commands: readonly Encodable[], batchNo = 1): Uint8Array {
 }
 
 describe('batches', () => {
-  test('decode to their commands', () => {
-    fc.assert(
+  test('decode to their commands', async () => {
+    await fc.assert(
       fc.property(fc.array(command, { minLength: 1, maxLength: 5 }), (commands) => {
         const bytes = batchOf(commands, 42);
         expect(isProposableBatch(bytes)).toBe(true);
@@ -211,7 +213,7 @@ describe('entries', () => {
     expect(() => decodeEntryBody(body.subarray(1))).toThrow(DecodeError);
   });
 
-  test('a batch is never split and an entry stays within bytes and commands', () => {
+  test('a batch is never split and an entry stays within bytes and commands', async () => {
     const sizes = fc.array(
       fc.record({
         commands: fc.integer({ min: 1, max: 512 }),
@@ -219,7 +221,7 @@ describe('entries', () => {
       }),
       { minLength: 1, maxLength: 12 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, (wanted) => {
         const batches = wanted.map(({ commands, bytes }) => {
           const batch = new Uint8Array(bytes);

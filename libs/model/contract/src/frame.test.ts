@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ByteReader, InvariantError, joinParts, nodeId, term } from '@kvstore/std';
 import {
   FrameCodec,
@@ -135,8 +135,8 @@ describe('frames', () => {
     }
   });
 
-  test('random bytes are refused', () => {
-    fc.assert(
+  test('random bytes are refused', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         expect(codec('gateway').open(bytes, FrameKind.announcement)).toBeUndefined();
       }),

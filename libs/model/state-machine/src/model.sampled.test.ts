@@ -347,8 +347,8 @@ function keptOf(store: MemoryStore): readonly (readonly [string, string])[] {
 const parameters = { numRuns: amount(40, 400) };
 
 describe('random logs', () => {
-  test('outcomes, counters and every revision are those of the model', () => {
-    fc.assert(
+  test('outcomes, counters and every revision are those of the model', async () => {
+    await fc.assert(
       fc.property(log, (entries) => {
         const store = new MemoryStore();
         const machine = new StateMachine(store, APPLY_FEATURES);
@@ -367,8 +367,8 @@ describe('random logs', () => {
     );
   });
 
-  test('a machine recreated for every entry, without a session cache, writes the same bytes (I14)', () => {
-    fc.assert(
+  test('a machine recreated for every entry, without a session cache, writes the same bytes (I14)', async () => {
+    await fc.assert(
       fc.property(log, (entries) => {
         const stores = [new MemoryStore(), new MemoryStore()] as const;
         const lasting = new StateMachine(stores[0], APPLY_FEATURES);
@@ -382,8 +382,8 @@ describe('random logs', () => {
     );
   });
 
-  test('data below the watermark can be dropped at any time without a visible effect', () => {
-    fc.assert(
+  test('data below the watermark can be dropped at any time without a visible effect', async () => {
+    await fc.assert(
       fc.property(log, (entries) => {
         const stores = [new MemoryStore(), new MemoryStore()] as const;
         const [whole, cut] = stores.map((store) => new StateMachine(store, APPLY_FEATURES)) as [
@@ -412,8 +412,8 @@ describe('random logs', () => {
     );
   });
 
-  test('a crash at any entry, with the store as of any earlier one, replays to the same bytes (I13)', () => {
-    fc.assert(
+  test('a crash at any entry, with the store as of any earlier one, replays to the same bytes (I13)', async () => {
+    await fc.assert(
       fc.property(log, (entries) => {
         const store = new MemoryStore();
         const machine = new StateMachine(store, APPLY_FEATURES);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ByteReader } from './byte-reader.ts';
 import { ByteWriter, compareBytes, DecodeError, equalBytes } from './bytes.ts';
 import { InvariantError } from './assert.ts';
@@ -7,8 +7,8 @@ import { decodeUtf8, encodeUtf8 } from './utf8.ts';
 const bytes = fc.uint8Array({ maxLength: 40 });
 
 describe('byte strings', () => {
-  test('order is that of unsigned bytes, a prefix first', () => {
-    fc.assert(
+  test('order is that of unsigned bytes, a prefix first', async () => {
+    await fc.assert(
       fc.property(bytes, bytes, (a, b) => {
         expect(Math.sign(compareBytes(a, b))).toBe(Math.sign(Buffer.compare(a, b)));
         expect(equalBytes(a, b)).toBe(Buffer.compare(a, b) === 0);
@@ -20,8 +20,8 @@ describe('byte strings', () => {
 });
 
 describe('reader and writer', () => {
-  test('what is written is read back, across growth', () => {
-    fc.assert(
+  test('what is written is read back, across growth', async () => {
+    await fc.assert(
       fc.property(
         fc.nat(0xff),
         fc.nat(0xffff),
@@ -51,8 +51,8 @@ describe('reader and writer', () => {
     );
   });
 
-  test('an encoded number sorts as the number does', () => {
-    fc.assert(
+  test('an encoded number sorts as the number does', async () => {
+    await fc.assert(
       fc.property(fc.maxSafeNat(), fc.maxSafeNat(), (a, b) => {
         const encode = (value: number): Uint8Array => new ByteWriter(8).u64(value).finish();
         expect(Math.sign(compareBytes(encode(a), encode(b)))).toBe(Math.sign(a - b));
@@ -102,9 +102,9 @@ describe('reader and writer', () => {
     expect(() => reader.list(2 ** 32 - 1, (from) => from.u8())).toThrow(DecodeError);
   });
 
-  test('a name comes back as it was, whether or not it came before', () => {
+  test('a name comes back as it was, whether or not it came before', async () => {
     const names = fc.array(fc.string({ unit: 'binary', maxLength: 70 }), { maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(names, (some) => {
         const all = [...some, ...some, 'text/plain', 'text/plaim'];
         const writer = new ByteWriter();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { nextChain } from './chain.ts';
 import { crc32c } from './crc32c.ts';
 import { type Chain, chain, logIndex, term } from './identity.ts';
@@ -30,9 +30,9 @@ describe('CRC-32C', () => {
     }
   });
 
-  test('continues over parts', () => {
+  test('continues over parts', async () => {
     const part = fc.uint8Array({ maxLength: 1_000, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(part, part, (a, b) => {
         expect(crc32c(b, crc32c(a))).toBe(crc32c(Buffer.concat([a, b])));
       }),

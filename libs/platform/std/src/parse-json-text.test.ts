@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseExactJson, parseJsonText } from './parse-json-text.ts';
 
 test('a name with an escape is not confused with a name from an earlier text', () => {
@@ -10,7 +10,7 @@ test('a name with an escape is not confused with a name from an earlier text', (
   ]);
 });
 
-test('random values with escaped names are read as they were written', () => {
+test('random values with escaped names are read as they were written', async () => {
   const name = fc.constantFrom('a', '\\', '"', '\n', 'a\\', 'a"', '\\":', '__proto__', '1');
   const { value } = fc.letrec((tie) => ({
     value: fc.oneof(
@@ -25,7 +25,7 @@ test('random values with escaped names are read as they were written', () => {
     const text = JSON.stringify(written, null, indent);
     expect(JSON.stringify(parseJsonText(text), null, indent)).toBe(text);
   });
-  fc.assert(roundTrip, { numRuns: 1_000 });
+  await fc.assert(roundTrip, { numRuns: 1_000 });
 });
 
 test('a text with escaped names may have any depth, and its syntax is checked', () => {
@@ -48,7 +48,7 @@ test('numbers outside of the named member are plain', () => {
   expect(JSON.stringify(value)).toBe('{"a":1,"json":{"b":[1.0]},"c":["x",1]}');
 });
 
-test('members keep their order, also those whose names are integers', () => {
+test('members keep their order, also those whose names are integers', async () => {
   const names = fc.shuffledSubarray(['b', '10', '2', '0', '01', '__proto__']);
   const keepsOrder = fc.property(names, names, (outer, inner) => {
     const objectOf = (each: string[], value: string) =>
@@ -58,5 +58,5 @@ test('members keep their order, also those whose names are integers', () => {
     expect(JSON.stringify(parseExactJson(text))).toBe(text);
     expect(JSON.stringify(parseExactJson(escaped, 'json'))).toBe(text);
   });
-  fc.assert(keepsOrder);
+  await fc.assert(keepsOrder);
 });

@@ -1,6 +1,6 @@
 /**
  * Parses user-supplied JSON. `JSON.parse` alone falls short in two ways:
- *   - It is unsafe in Node.js 24 and 25: if a member name contains a backslash escape, `JSON.parse`
+ *   - It is unsafe in Node.js 26.10: if a member name contains a backslash escape, `JSON.parse`
  *     may return a name from a previously parsed text instead (nodejs/node#63785). Both parsers
  *     here avoid that.
  *   - It rewrites some numbers and reorders some members. `parseExactJson` also avoids that.

@@ -43,7 +43,7 @@ export async function readIdentity({ cert, key, ca }: IdentityFiles): Promise<Id
   }
   const identity = {
     cert: chain.map(String).join(''),
-    key: privateKey.export({ type: 'pkcs8', format: 'pem' }) as string,
+    key: privateKey.export({ type: 'pkcs8', format: 'pem' }),
     ca: ca && (await readAuthorities(ca)),
     validToMs: Math.min(...chain.map(({ validTo }) => Date.parse(validTo))),
   };

@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { InvariantError } from '@kvstore/std';
 import { Session } from './session.ts';
 
 describe('a session', () => {
-  test('numbers batches from 1 and keeps doneBelow at the lowest that may be sent again', () => {
-    fc.assert(
+  test('numbers batches from 1 and keeps doneBelow at the lowest that may be sent again', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(), { maxLength: 200 }), (choices) => {
         const session = new Session(1);
         const outstanding: number[] = [];

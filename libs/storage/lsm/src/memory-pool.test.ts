@@ -37,7 +37,7 @@ function put(engine: LsmEngine, key: number, byte: number): void {
   engine.endEntry(positionAt(engine.applied.index + 1), 1);
 }
 
-const turn = (): Promise<void> => new Promise(setImmediate);
+const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 test('memtables, flushes, merges and the cache stay within the pool, and reads stay right', () =>
   forSeeds(3, async (dice) => {

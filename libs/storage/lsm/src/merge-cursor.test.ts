@@ -14,8 +14,8 @@ const value: fc.Arbitrary<Stored> = fc.oneof(
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
 describe('MergeCursor', () => {
-  test('gives every key within the bounds once, in order, from the newest layer that has it', () => {
-    fc.assert(
+  test('gives every key within the bounds once, in order, from the newest layer that has it', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.array(fc.tuple(key, value), { maxLength: 20 }), { maxLength: 7 }),
         fc.boolean(),

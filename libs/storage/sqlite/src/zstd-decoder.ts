@@ -27,7 +27,7 @@ export function decompressZstd(frame: Uint8Array, output: Uint8Array): void {
     // Without `chunkSize`, each call would allocate and fill its output in several steps.
     chunkSize: Math.max(CHUNK_BYTES_MIN, output.length),
     maxOutputLength: Math.max(1, output.length),
-    // By default, Node.js 24.23 ignores bytes after the frame.
+    // By default, Node.js ignores bytes after the frame.
     rejectGarbageAfterEnd: true,
     params: PARAMS,
   };

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SeededRandom } from '@kvstore/std';
 import { isLinearizableByBruteForce } from './brute-force.test-support.ts';
 import { encodeHistory, type Operation } from './history.ts';
@@ -55,10 +55,12 @@ const simulations = {
  * Runs `agree` on small histories, some of them wrong. `agree` returns the verdict of the
  * brute-force checker.
  */
-function overSmallHistories(agree: (history: readonly Operation[]) => boolean): void {
+async function overSmallHistories(
+  agree: (history: readonly Operation[]) => boolean,
+): Promise<void> {
   const verdicts = { accepted: 0, rejected: 0 };
   const histories = fc.record({ ...simulations, disturbances: fc.integer({ min: 0, max: 3 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(histories, ({ disturbances, ...simulation }) => {
       const random = new SeededRandom(simulation.seed);
       let operations: Operation[] = simulate(simulation);
@@ -71,8 +73,8 @@ function overSmallHistories(agree: (history: readonly Operation[]) => boolean): 
   expect(verdicts.rejected).toBeGreaterThan(RUNS / 4);
 }
 
-test('a key has an order exactly when trying all of them finds one', () => {
-  overSmallHistories((history) => {
+test('a key has an order exactly when trying all of them finds one', async () => {
+  await overSmallHistories((history) => {
     const expected = isLinearizableByBruteForce(history, { revisionsInOrder: false });
     const steps = stepsOf(history);
     const bounds = { taken: revisionsTaken(steps), configurationsMax: 100_000 };
@@ -84,8 +86,8 @@ test('a key has an order exactly when trying all of them finds one', () => {
   });
 });
 
-test('rules and search together accept exactly what trying all orders of the store does', () => {
-  overSmallHistories((history) => {
+test('rules and search together accept exactly what trying all orders of the store does', async () => {
+  await overSmallHistories((history) => {
     const expected = isLinearizableByBruteForce(history, { revisionsInOrder: true });
     const result = checkLinearizability(history);
     if (result.kind !== (expected ? 'ok' : 'violation')) {

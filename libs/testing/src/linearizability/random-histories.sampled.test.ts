@@ -1,5 +1,5 @@
 /** Random histories of a correct store, and the same histories with one error. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SeededRandom } from '@kvstore/std';
 import { amount } from '../evidence.ts';
 import { checkLinearizability, describeCheck } from './linearizability.ts';
@@ -15,8 +15,8 @@ const simulations: fc.Arbitrary<Simulation> = fc.record({
   refusedPercent: fc.constantFrom(0, 10),
 });
 
-test('what a correct store answers to concurrent clients is accepted', () => {
-  fc.assert(
+test('what a correct store answers to concurrent clients is accepted', async () => {
+  await fc.assert(
     fc.property(simulations, (simulation) => {
       const result = checkLinearizability(simulate(simulation));
       if (result.kind !== 'ok') throw new Error(describeCheck(result));
@@ -25,8 +25,8 @@ test('what a correct store answers to concurrent clients is accepted', () => {
   );
 });
 
-test.each(Object.entries(mutations))('%s is rejected', (_name, mutate) => {
-  fc.assert(
+test.each(Object.entries(mutations))('%s is rejected', async (_name, mutate) => {
+  await fc.assert(
     fc.property(simulations, (simulation) => {
       const history = simulate(simulation);
       const mutated = mutate(history, new SeededRandom(simulation.seed));

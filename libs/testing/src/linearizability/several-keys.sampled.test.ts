@@ -2,7 +2,7 @@
  * Random histories on several keys. Correct ones must be accepted, and for small ones the
  * brute-force checker must agree.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { amount } from '../evidence.ts';
 import { checkSerializability, describeSerialCheck } from './serializability.ts';
 import { isSerializableByBruteForce } from './several-keys-brute-force.test-support.ts';
@@ -26,8 +26,8 @@ function shapes(
   });
 }
 
-test('what a correct store answers is accepted', () => {
-  fc.assert(
+test('what a correct store answers is accepted', async () => {
+  await fc.assert(
     fc.property(shapes(200, 6, 10), (shape) => {
       const result = checkSerializability(makeHistory(shape));
       if (result.kind !== 'ok') throw new Error(describeSerialCheck(result));
@@ -36,9 +36,9 @@ test('what a correct store answers is accepted', () => {
   );
 });
 
-test('of a few operations, brute force says the same', () => {
+test('of a few operations, brute force says the same', async () => {
   const verdicts = { ok: 0, violation: 0, 'gave-up': 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(shapes(6, 3, 40), fc.nat(), (shape, seed) => {
       const history = withSomethingWrong(makeHistory(shape), seed);
       const result = checkSerializability(history);

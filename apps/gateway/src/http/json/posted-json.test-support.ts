@@ -1,5 +1,5 @@
 /** Random transactions and batches over REST. About half have a fault: in the URL, a header or the body. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 function mostly<T>(usual: fc.Arbitrary<T>, ...rare: readonly T[]): fc.Arbitrary<T> {
   return fc.oneof({ arbitrary: usual, weight: 12 }, fc.constantFrom(...rare));

@@ -1,11 +1,11 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { wantsEntry } from '../accept.ts';
 import { percentDecode } from '../percent.ts';
 import { parseQuery } from '../query.ts';
 import { parseKeyTarget } from '../request-target.ts';
 
-test('any bytes survive being percent-encoded, in either case of letters', () => {
-  fc.assert(
+test('any bytes survive being percent-encoded, in either case of letters', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), fc.boolean(), (bytes, upper) => {
       const text = Array.from(bytes, (byte) => `%${byte.toString(16).padStart(2, '0')}`).join('');
       expect(percentDecode(upper ? text.toUpperCase() : text)).toEqual(Buffer.from(bytes));
@@ -13,8 +13,8 @@ test('any bytes survive being percent-encoded, in either case of letters', () =>
   );
 });
 
-test('any key survives a URL as encodeURIComponent writes it, with any slashes raw', () => {
-  fc.assert(
+test('any key survives a URL as encodeURIComponent writes it, with any slashes raw', async () => {
+  await fc.assert(
     fc.property(
       fc.string({ unit: 'grapheme', minLength: 1, maxLength: 40 }),
       fc.boolean(),
@@ -31,8 +31,8 @@ test('any key survives a URL as encodeURIComponent writes it, with any slashes r
   );
 });
 
-test('a query as URLSearchParams writes it is read back', () => {
-  fc.assert(
+test('a query as URLSearchParams writes it is read back', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.string({ unit: 'grapheme', maxLength: 20 }), { maxLength: 5 }),
       (values) => {
@@ -46,8 +46,8 @@ test('a query as URLSearchParams writes it is read back', () => {
   );
 });
 
-test('no query makes the parser throw', () => {
-  fc.assert(
+test('no query makes the parser throw', async () => {
+  await fc.assert(
     fc.property(fc.string({ maxLength: 40 }), (text) => {
       expect(['query', 'failure']).toContain(parseQuery(text, { a: 'single' }).kind);
     }),

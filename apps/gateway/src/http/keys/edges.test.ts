@@ -2,7 +2,7 @@
  * Compares the two edges of REST. Both get the same requests, and every answer must be the same.
  */
 import 'reflect-metadata';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   GatewayHarness,
   type Answer,
@@ -155,7 +155,7 @@ test.each([
   try {
     const histories = fc.array(request, { minLength: 1, maxLength: 12 });
     await fc.assert(
-      fc.asyncProperty(histories, async (steps) => {
+      fc.property(histories, async (steps) => {
         for (const { path, init } of steps) {
           const [found, expected] = await Promise.all([
             hot.request(path, init, 'hot'),

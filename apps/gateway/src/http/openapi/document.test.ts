@@ -30,7 +30,7 @@ test('the document is valid OpenAPI 3.1', async () => {
 });
 
 test('operations are in small declared groups, with keys first', async () => {
-  const { tags } = (await gateway.request('/openapi.json')).json() as { tags: { name: string }[] };
+  const { tags } = (await gateway.request('/openapi.json')).json<{ tags: { name: string }[] }>();
   const operations = Object.values(documented.paths).flatMap((item) => Object.values(item));
   const groups = Map.groupBy(operations, (operation) => operation.tags.join());
   expect(tags[0]?.name).toBe('Keys');
@@ -162,12 +162,12 @@ test('each example answers as the document says', async () => {
 });
 
 test('the Postman collection changes no setting by itself, and has no password', async () => {
-  const { item, variable } = (await gateway.request('/postman.json')).json() as {
+  const { item, variable } = (await gateway.request('/postman.json')).json<{
     item: {
       item: { request: { method: string; url: { raw: string }; body?: { raw: string } } }[];
     }[];
     variable: { key: string }[];
-  };
+  }>();
   const writes = item
     .flatMap((folder) => folder.item.map(({ request }) => request))
     .filter(({ method, url }) => method !== 'GET' && url.raw.includes('/admin/'));

@@ -190,7 +190,7 @@ describe('the log', () => {
     expect(log.entriesFrom(logIndex(5), 1_000)).toEqual([]);
   });
 
-  test('behaves like a plain array of entries under any order of operations', () => {
+  test('behaves like a plain array of entries under any order of operations', async () => {
     const operation = fc.oneof(
       fc.record({ kind: fc.constant('append' as const), bytes: fc.nat(40), step: fc.nat(1) }),
       fc.record({ kind: fc.constant('truncate' as const), back: fc.integer({ min: 1, max: 4 }) }),
@@ -199,7 +199,7 @@ describe('the log', () => {
       fc.record({ kind: fc.constant('commit' as const), by: fc.nat(3) }),
       fc.record({ kind: fc.constant('take' as const) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 60 }), fc.nat(200), (operations, tailBytes) => {
         const log = restored(logOf(1, 1), tailBytes);
         let model: Entry[] = logOf(1, 1);

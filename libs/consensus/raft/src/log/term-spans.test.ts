@@ -14,8 +14,8 @@ const ascendingTerms = fc.array(fc.integer({ min: 0, max: 2 }), { maxLength: 30 
 });
 
 describe('term spans', () => {
-  test('answer like the list of all terms', () => {
-    fc.assert(
+  test('answer like the list of all terms', async () => {
+    await fc.assert(
       fc.property(ascendingTerms, fc.nat(30), fc.nat(70), (terms, at, termMax) => {
         const spans = spansFor(terms);
         terms.forEach((of, i) => expect(spans.termAt(logIndex(i + 1))).toBe(of));
@@ -28,8 +28,8 @@ describe('term spans', () => {
     );
   });
 
-  test('forget exactly what is truncated', () => {
-    fc.assert(
+  test('forget exactly what is truncated', async () => {
+    await fc.assert(
       fc.property(ascendingTerms, fc.nat(30), (terms, at) => {
         const last = Math.min(at, terms.length);
         const spans = spansFor(terms);

@@ -133,7 +133,7 @@ describe('a change of membership', () => {
     expect(leaveJoint(next).removed).toEqual([...removed.slice(1), n3]);
   });
 
-  test('always gives valid configurations whose quorums overlap, and no id ever returns', () => {
+  test('always gives valid configurations whose quorums overlap, and no id ever returns', async () => {
     const change: fc.Arbitrary<Change> = fc.oneof(
       fc.record({
         kind: fc.constantFrom('add-voter' as const, 'add-learner' as const, 'remove' as const),
@@ -145,7 +145,7 @@ describe('a change of membership', () => {
         priority: fc.nat(3),
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.array(change, { minLength: 1, maxLength: 3 })), (changes) => {
         let configuration = three;
         for (const each of changes) {

@@ -24,8 +24,8 @@ function isQuorum(
 }
 
 describe('the quorum of a configuration', () => {
-  test('is a majority of each half, never of the union (CCF#3948)', () => {
-    fc.assert(
+  test('is a majority of each half, never of the union (CCF#3948)', async () => {
+    await fc.assert(
       fc.property(halves, fc.subarray(ALL), ([voters, outgoing], holders) => {
         const quorum = new JointQuorum(voters, outgoing);
         const holds = (node: NodeId): boolean => holders.includes(node);
@@ -35,8 +35,8 @@ describe('the quorum of a configuration', () => {
     );
   });
 
-  test('has reached the highest value that such a quorum holds', () => {
-    fc.assert(
+  test('has reached the highest value that such a quorum holds', async () => {
+    await fc.assert(
       fc.property(halves, values, ([voters, outgoing], reached) => {
         const valueOf = (node: NodeId): number => reached[ALL.indexOf(node)] as number;
         const quorum = new JointQuorum(voters, outgoing);
@@ -51,12 +51,12 @@ describe('the quorum of a configuration', () => {
     );
   });
 
-  test('an election is won when a quorum granted, lost when none can any more', () => {
+  test('an election is won when a quorum granted, lost when none can any more', async () => {
     const answers = fc.array(fc.constantFrom(true, false, undefined), {
       minLength: ALL.length,
       maxLength: ALL.length,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(halves, answers, ([voters, outgoing], given) => {
         const answerOf = (node: NodeId): boolean | undefined => given[ALL.indexOf(node)];
         const votes = new Map<NodeId, boolean>();
@@ -74,8 +74,8 @@ describe('the quorum of a configuration', () => {
     );
   });
 
-  test('quorums of a joint configuration share a voter with those before it and those after it', () => {
-    fc.assert(
+  test('quorums of a joint configuration share a voter with those before it and those after it', async () => {
+    await fc.assert(
       fc.property(group(1), group(1), fc.subarray(ALL), fc.subarray(ALL), (after, before, a, b) => {
         const joint = new JointQuorum(after, before);
         if (!joint.isReached((node) => a.includes(node))) return;

@@ -6,8 +6,8 @@ import { MajorityQuorum } from './majority.ts';
 const group = fc.integer({ min: 1, max: 9 }).map(nodeIds);
 
 describe('a majority quorum', () => {
-  test('reaches an index exactly when more than half of the voters did', () => {
-    fc.assert(
+  test('reaches an index exactly when more than half of the voters did', async () => {
+    await fc.assert(
       fc.property(
         group,
         fc.array(fc.nat(12), { minLength: 9, maxLength: 9 }),
@@ -23,9 +23,9 @@ describe('a majority quorum', () => {
     );
   });
 
-  test('an election is won, lost or pending as the missing answers allow', () => {
+  test('an election is won, lost or pending as the missing answers allow', async () => {
     const answer = fc.constantFrom(true, false, undefined);
-    fc.assert(
+    await fc.assert(
       fc.property(group, fc.array(answer, { minLength: 9, maxLength: 9 }), (voters, answers) => {
         const votes = new Map<NodeId, boolean>();
         voters.forEach((voter, i) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Clock, logTimeMs } from '@kvstore/std';
 import { ClusterClock } from './cluster-clock.ts';
 
@@ -89,13 +89,13 @@ describe('log time', () => {
     expect(clock.referenceAheadMs).toBe(3_600_000 - 30_000);
   });
 
-  test('stamps never decrease, whatever the clocks do', () => {
+  test('stamps never decrease, whatever the clocks do', async () => {
     const step = fc.record({
       ms: fc.nat(1000),
       wall: fc.integer({ min: -100_000, max: 100_000 }),
       lead: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 50 }), (steps) => {
         const hand = new HandClock();
         const clock = new ClusterClock(hand, () => hand.wallMs());

@@ -61,13 +61,13 @@ export class WriteOrder {
       await previousTurn;
       // A shortcut that avoids decoding the keys: with no write set aside, none can conflict.
       if ('now' in stage && this.#setAsideByKey.size === 0) {
-        void send(stage.now)?.catch(crash);
+        send(stage.now)?.catch(crash);
         return;
       }
       const keys = keysOf(request);
       const conflicting = this.#setAsideWritesConflictingWith(keys);
       if ('now' in stage && conflicting.length === 0) {
-        void send(stage.now)?.catch(crash);
+        send(stage.now)?.catch(crash);
         return;
       }
       // Set this write aside: its validation is slow, or it shares a key with a write that is

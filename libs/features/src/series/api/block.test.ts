@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { hostileBytes } from '@kvstore/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { blockKey } from './block-key.ts';
 import { BlockReader, encodeBlock, type Sample } from './block.ts';
 import { SampleMerger } from './merge.ts';
@@ -19,7 +19,7 @@ function decodeBlock(bytes: Uint8Array): readonly Sample[] {
 const regular = (values: readonly number[]): Sample[] =>
   values.map((value, i) => ({ time_ms: HOUR + 1_000 * i, value }));
 
-test('every time and every bit of a value is read back', () => {
+test('every time and every bit of a value is read back', async () => {
   const decimals = fc.tuple(fc.maxSafeInteger(), fc.nat(12)).map(([n, digits]) => n / 10 ** digits);
   const kinds = [
     fc.double({ noNaN: true, noDefaultInfinity: true }),
@@ -32,7 +32,7 @@ test('every time and every bit of a value is read back', () => {
       minLength: 1,
       selector: ([ms]) => ms,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(pairs, (all) => {
         const samples = all
           .sort(([a], [b]) => a - b)

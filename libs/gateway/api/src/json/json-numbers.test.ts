@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { INT_BYTES_MAX, putInt, putTime, TIME_BYTES_MAX } from './json-numbers.ts';
 
 function written(put: typeof putInt, bytesMax: number, value: number): string {
@@ -14,10 +14,10 @@ test('an integer of any length is written as JSON, within its maximum size', () 
   }
 });
 
-test('a time is written as JSON, within its maximum size', () => {
+test('a time is written as JSON, within its maximum size', async () => {
   const dayEnds = fc.integer({ min: 0, max: 2_932_897 }).map((day) => day * 86_400_000 - 1);
   const times = [Date.UTC(10_001, 0), 8.64e15].map((max) => fc.integer({ min: -max / 2, max }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(dayEnds, ...times), (timeMs) => {
       expect(written(putTime, TIME_BYTES_MAX, timeMs)).toBe(JSON.stringify(new Date(timeMs)));
     }),

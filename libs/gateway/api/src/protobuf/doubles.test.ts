@@ -1,5 +1,5 @@
 /** Doubles in both codecs. The protobuf encoding is compared with protobufjs. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import protobuf from 'protobufjs';
 import { decodeJson } from '../json/decode-json.ts';
 import { encodeJson } from '../json/encode-json.ts';
@@ -18,8 +18,8 @@ const theirs = protobuf
   .root.lookupType('Doubles');
 const finite = fc.double({ noNaN: true, noDefaultInfinity: true });
 
-test('a double keeps its bits in protobuf, and its value in JSON', () => {
-  fc.assert(
+test('a double keeps its bits in protobuf, and its value in JSON', async () => {
+  await fc.assert(
     fc.property(finite, fc.array(finite), (one, many) => {
       const bytes = encodeMessage(schema, { one, many });
       expect(bytes.equals(theirs.encode({ one, many }).finish())).toBe(true);

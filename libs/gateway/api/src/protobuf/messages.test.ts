@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { loadSync, type ServiceDefinition } from '@grpc/proto-loader';
 import { hostileBytes } from '@kvstore/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { itemWriters } from '../gen/item-writers.ts';
 import { operations, streams } from '../gen/operations.ts';
 import type { EnumSchema, FieldSchema, MessageSchema, ScalarKind } from '../schema.ts';
@@ -86,10 +86,10 @@ const withoutNulls = (value: unknown): unknown =>
 
 const names = Object.keys(operations) as (keyof typeof operations)[];
 
-test.each(names)('%s: what one codec writes, the other one reads', (name) => {
+test.each(names)('%s: what one codec writes, the other one reads', async (name) => {
   const { request, reply } = operations[name];
   const theirs = service[name]!;
-  fc.assert(
+  await fc.assert(
     fc.property(messageOf(request), messageOf(reply), (asked, answered) => {
       const read = decodeMessage<unknown>(
         request,
@@ -108,20 +108,23 @@ test.each(names)('%s: what one codec writes, the other one reads', (name) => {
 
 const everyOperation = Object.values({ ...operations, ...streams });
 
-test.each(everyOperation)('$name: generated functions write what the schema says', (operation) => {
-  const bySchema = new SchemaWriters({});
-  for (const schema of [operation.request, operation.reply] as MessageSchema[]) {
-    const write = bySchema.writerFor(schema);
-    fc.assert(
-      fc.property(draftOf(schema), (message) => {
-        const writer = new ProtoWriter();
-        write(writer, message);
-        expect(encodeMessage(schema, message)).toEqual(writer.finish());
-      }),
-      { numRuns: 60 },
-    );
-  }
-});
+test.each(everyOperation)(
+  '$name: generated functions write what the schema says',
+  async (operation) => {
+    const bySchema = new SchemaWriters({});
+    for (const schema of [operation.request, operation.reply] as MessageSchema[]) {
+      const write = bySchema.writerFor(schema);
+      await fc.assert(
+        fc.property(draftOf(schema), (message) => {
+          const writer = new ProtoWriter();
+          write(writer, message);
+          expect(encodeMessage(schema, message)).toEqual(writer.finish());
+        }),
+        { numRuns: 60 },
+      );
+    }
+  },
+);
 
 test('there are generated functions for the entries of a page', () => {
   expect(Object.keys(itemWriters)).toEqual(expect.arrayContaining(['Entry', 'Change']));

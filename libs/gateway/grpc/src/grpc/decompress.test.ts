@@ -1,7 +1,7 @@
 /** Compressed messages from grpc-js, and harmful ones from a hostile peer. */
 import { randomBytes } from 'node:crypto';
 import { deflateSync, gzipSync } from 'node:zlib';
-import { Client, credentials } from '@grpc/grpc-js';
+import { Client, compressionAlgorithms, credentials } from '@grpc/grpc-js';
 import { FrameType, SettingId } from '../http2/protocol.ts';
 import {
   frame,
@@ -80,8 +80,8 @@ async function statusOf(coding: string, compressed: Buffer, path?: string): Prom
 }
 
 test.each([
-  ['deflate', 1],
-  ['gzip', 2],
+  ['deflate', compressionAlgorithms.deflate],
+  ['gzip', compressionAlgorithms.gzip],
 ])(
   'small and large messages that grpc-js compresses with %s are accepted',
   async (_name, algorithm) => {

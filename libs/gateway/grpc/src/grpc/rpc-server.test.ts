@@ -10,7 +10,7 @@ import {
   type CallOptions,
   type ServiceError,
 } from '@grpc/grpc-js';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FrameType } from '../http2/protocol.ts';
 import {
   frame,
@@ -116,7 +116,7 @@ test('messages of any size are echoed unchanged', async () => {
 
 test('random messages are echoed unchanged', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.uint8Array({ maxLength: 40_000 }), async (bytes) => {
+    fc.property(fc.uint8Array({ maxLength: 40_000 }), async (bytes) => {
       expect((await unary(ECHO, Buffer.from(bytes))).equals(bytes)).toBe(true);
     }),
     { numRuns: 50 },

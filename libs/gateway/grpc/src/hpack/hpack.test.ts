@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DynamicTable } from './dynamic-table.ts';
 import { HeaderDecoder } from './header-decoder.ts';
 import { encodeHeaders } from './header-encoder.ts';
@@ -182,8 +182,8 @@ test('a list that is too large is dropped, and the table stays right', () => {
   expect(decodeHex(one, 'be')).toEqual([['a', 'b'.repeat(100)]]);
 });
 
-test('random bytes are decoded or refused, never anything else', () => {
-  fc.assert(
+test('random bytes are decoded or refused, never anything else', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       try {
         decoder().decode(Buffer.from(bytes), 0, bytes.length);
@@ -195,7 +195,7 @@ test('random bytes are decoded or refused, never anything else', () => {
   );
 });
 
-test('the dynamic table is the newest entries that fit (model)', () => {
+test('the dynamic table is the newest entries that fit (model)', async () => {
   const texts = fc.string({ maxLength: 40 });
   const steps = fc.array(
     fc.oneof(
@@ -204,7 +204,7 @@ test('the dynamic table is the newest entries that fit (model)', () => {
     ),
     { maxLength: 100 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (steps) => {
       const table = new DynamicTable(600);
       let model: HeaderField[] = [];
@@ -225,7 +225,7 @@ test('the dynamic table is the newest entries that fit (model)', () => {
   );
 });
 
-test('encoded fields decode unchanged, and add nothing to the dynamic table', () => {
+test('encoded fields decode unchanged, and add nothing to the dynamic table', async () => {
   const octets = fc.string({
     unit: fc.integer({ min: 0, max: 255 }).map((c) => String.fromCharCode(c)),
   });
@@ -233,7 +233,7 @@ test('encoded fields decode unchanged, and add nothing to the dynamic table', ()
     fc.oneof(fc.record({ name: octets, value: octets }), fc.constantFrom(...STATIC_TABLE.slice(1))),
     { maxLength: 20 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fields, (fields) => {
       const one = decoder({ listBytesMax: 1_000_000 });
       const block = encodeHeaders(fields);

@@ -1,5 +1,5 @@
 /** A block in parts must give the same result as a whole one, whatever its size. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HeaderDecoder, type HeaderList } from './header-decoder.ts';
 import { HpackError } from './hpack-error.ts';
 import { writeInteger } from './integer.ts';
@@ -23,7 +23,7 @@ function split(decoder: HeaderDecoder, parts: readonly Buffer[]): HeaderList {
   return block.finish();
 }
 
-test('a block that is split anywhere has the same fields, and leaves the same table', () => {
+test('a block that is split anywhere has the same fields, and leaves the same table', async () => {
   const small = fc.string({ unit: 'grapheme-ascii', maxLength: 20 });
   const lengths = fc.oneof(fc.nat(200), fc.nat(60_000));
   const fields = fc.oneof(
@@ -42,7 +42,7 @@ test('a block that is split anywhere has the same fields, and leaves the same ta
       return 'refused';
     }
   };
-  fc.assert(
+  await fc.assert(
     fc.property(blocks, (blocks) => {
       const [whole, parted] = [new HeaderDecoder(LIMITS), new HeaderDecoder(LIMITS)];
       for (const [fields, cuts] of blocks) {

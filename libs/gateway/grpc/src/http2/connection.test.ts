@@ -4,7 +4,7 @@
 import { connect as connectHttp2, type ClientHttp2Session } from 'node:http2';
 import { createServer, type AddressInfo } from 'node:net';
 import { Duplex } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HeaderDecoder } from '../hpack/header-decoder.ts';
 import { FrameParser } from './frame-parser.ts';
 import type { Http2Limits } from './limits.ts';
@@ -516,7 +516,7 @@ test('a duplex stream that is not a socket is served', async () => {
 
 test('random bytes after the preface end the connection or are ignored', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.uint8Array({ maxLength: 300 }), async (bytes) => {
+    fc.property(fc.uint8Array({ maxLength: 300 }), async (bytes) => {
       const peer = client().greet();
       peer.send(bytes);
       peer.socket.end();
@@ -534,7 +534,7 @@ test('header blocks of another encoder are decoded: many requests with random fi
     minLength: 100,
     maxLength: 100,
   });
-  const [sent] = fc.sample(lists, { numRuns: 1, seed: Number(process.env['SEED'] ?? 7) });
+  const [sent] = await fc.sample(lists, { numRuns: 1, seed: Number(process.env['SEED'] ?? 7) });
   const seen: Record<string, string>[] = [];
   const capture = createServer((socket) => {
     socket.write(settings());
@@ -549,7 +549,7 @@ test('header blocks of another encoder are decoded: many requests with random fi
       seen.push(Object.fromEntries(fields.map(({ name, value }) => [name, value])));
       socket.write(frame(FrameType.headers, 5, id, Buffer.from([0x88])));
     });
-    socket.on('data', (chunk) => parser.push(chunk));
+    socket.on('data', (chunk: Buffer) => parser.push(chunk));
   });
   await new Promise<void>((resolve) => capture.listen(0, '127.0.0.1', resolve));
   const session = connectHttp2(`http://127.0.0.1:${(capture.address() as AddressInfo).port}`);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FrameParser } from './frame-parser.ts';
 import { type ConnectionError, ErrorCode } from './protocol.ts';
 import { frame, PREFACE, type Frame } from './raw-client.test-support.ts';
@@ -42,7 +42,7 @@ test('frames parse the same in one-byte chunks', () => {
   expect(parse([...BYTES].map((byte) => Uint8Array.of(byte)))).toEqual(FRAMES);
 });
 
-test('frames parse the same in random chunks', () => {
+test('frames parse the same in random chunks', async () => {
   const frames = fc.array(
     fc.record({
       type: fc.integer({ min: 0, max: 255 }),
@@ -52,7 +52,7 @@ test('frames parse the same in random chunks', () => {
     }),
     { maxLength: 12 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       frames,
       fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1 }),

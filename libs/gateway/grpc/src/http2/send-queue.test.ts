@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SendQueue } from './send-queue.ts';
 
-test('the bytes taken equal the bytes pushed, however both are chunked', () => {
+test('the bytes taken equal the bytes pushed, however both are chunked', async () => {
   const push = fc.record({ push: fc.nat(5_000) });
   const take = fc.record({ take: fc.nat(20_000) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(push, take), { maxLength: 300 }), (steps) => {
       const queue = new SendQueue();
       let expected = Buffer.alloc(0);

@@ -4,7 +4,7 @@
  * smuggling.
  */
 import { amount } from '@kvstore/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { comparable, startEcho, talk, type EchoServer } from './echo-servers.test-support.ts';
 
 let plain: EchoServer;
@@ -223,7 +223,7 @@ function split(text: string, cuts: readonly number[]): Buffer[] {
 const cuts = fc.array(share, { maxLength: 6 });
 
 test('usual requests, pipelined and split anywhere, are answered as node:http does', async () => {
-  const property = fc.asyncProperty(requests, cuts, async (text, at) => {
+  const property = fc.property(requests, cuts, async (text, at) => {
     await expectAlike(split(text, at));
   });
   await fc.assert(property, { numRuns: amount(400, 1_000) });
@@ -232,7 +232,7 @@ test('usual requests, pipelined and split anywhere, are answered as node:http do
 
 test('mutated requests, pipelined and split anywhere, are answered as node:http does', async () => {
   const mutations = fc.array(mutation, { minLength: 1, maxLength: 3 });
-  const property = fc.asyncProperty(requests, mutations, cuts, async (text, all, at) => {
+  const property = fc.property(requests, mutations, cuts, async (text, all, at) => {
     await expectAlike(split(all.reduce(mutate, text), at));
   });
   await fc.assert(property, { numRuns: amount(800, 3_000) });

@@ -11,7 +11,7 @@ import {
 } from '@kvstore/api';
 import { crc32c } from '@kvstore/std';
 import { forSeeds } from '@kvstore/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { randomRecord, randomText } from './entry.test-support.ts';
 import { checksumOf, entryOf, decodeKey, decodeKeys } from './entry.ts';
 
@@ -33,8 +33,8 @@ test('encoding an entry from its record gives the same bytes as the general code
   });
 });
 
-test('a checksum is shown in eight digits', () => {
-  fc.assert(
+test('a checksum is shown in eight digits', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array(), (value) => {
       expect(checksumOf(value)).toBe(`crc32c:${crc32c(value).toString(16).padStart(8, '0')}`);
     }),
@@ -42,9 +42,9 @@ test('a checksum is shown in eight digits', () => {
   expect(checksumOf(new Uint8Array())).toBe('crc32c:00000000');
 });
 
-test('decoding keys together gives the same strings as decoding each', () => {
+test('decoding keys together gives the same strings as decoding each', async () => {
   const key = fc.oneof(fc.string(), fc.string({ unit: 'binary' }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(key), fc.array(fc.string()), (any, ascii) => {
       for (const keys of [any, ascii]) {
         const bytes = keys.map((each) => new TextEncoder().encode(each));

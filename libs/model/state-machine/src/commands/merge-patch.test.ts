@@ -1,5 +1,5 @@
 import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { mergePatch } from './merge-patch.ts';
 
 function merged(target: string, patch: string): string {
@@ -21,7 +21,7 @@ function model(target: unknown, patch: unknown): unknown {
   return Object.fromEntries(members);
 }
 
-test('random patches give what the algorithm of RFC 7396 gives', () => {
+test('random patches give what the algorithm of RFC 7396 gives', async () => {
   const name = fc.constantFrom('a', 'b', '', 'é:', '}', '__proto__');
   const scalar = fc.constantFrom(null, false, -1.5, '', 'null', '\\', '",}]', '😀');
   const { value } = fc.letrec((tie) => ({
@@ -34,7 +34,7 @@ test('random patches give what the algorithm of RFC 7396 gives', () => {
     const text = merged(JSON.stringify(target, null, indent), JSON.stringify(patch, null, indent));
     expect(JSON.stringify(JSON.parse(text))).toBe(JSON.stringify(model(target, patch)));
   });
-  fc.assert(agrees, { numRuns: 2_000 });
+  await fc.assert(agrees, { numRuns: 2_000 });
 });
 
 test.each([

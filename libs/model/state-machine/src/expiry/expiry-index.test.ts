@@ -67,13 +67,13 @@ test('an empty index has no earliest entry, also after the last one is removed',
   expect(index.earliestDueAt).toBe(3);
 });
 
-test('the cached earliest time is always that of a new index over the same store', () => {
+test('the cached earliest time is always that of a new index over the same store', async () => {
   const step = fc.record({
     insert: fc.boolean(),
     dueAt: fc.integer({ min: 1, max: 12 }),
     ask: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step), (steps) => {
       const store = new MemoryStore();
       const index = new ExpiryIndex(store);

@@ -54,8 +54,8 @@ function order(a: Place, b: Place): number {
 const filterPrefixLength = filterPrefixLengthOf(KEY_RULES);
 
 describe('version keys', () => {
-  test('sort by namespace, then key, then newest revision first', () => {
-    fc.assert(
+  test('sort by namespace, then key, then newest revision first', async () => {
+    await fc.assert(
       fc.property(place, place, (a, b) => {
         expect(Math.sign(compareBytes(versionKey(a), versionKey(b)))).toBe(order(a, b));
       }),
@@ -63,8 +63,8 @@ describe('version keys', () => {
     );
   });
 
-  test('decode to their namespace and key', () => {
-    fc.assert(
+  test('decode to their namespace and key', async () => {
+    await fc.assert(
       fc.property(place, (a) => {
         const bytes = versionKey(a);
         const identity = identityOf(bytes);
@@ -74,8 +74,8 @@ describe('version keys', () => {
     );
   });
 
-  test('no key is a prefix of another one', () => {
-    fc.assert(
+  test('no key is a prefix of another one', async () => {
+    await fc.assert(
       fc.property(place, place, (a, b) => {
         const prefix = versionKey(a).subarray(0, versionPrefixLength(versionKey(a)));
         const same = a.namespace === b.namespace && compareBytes(a.key, b.key) === 0;
@@ -108,8 +108,8 @@ describe('version keys', () => {
 describe('system keys', () => {
   const numbers = fc.oneof(fc.nat(300), fc.maxSafeNat());
 
-  test('changes sort by revision, then position', () => {
-    fc.assert(
+  test('changes sort by revision, then position', async () => {
+    await fc.assert(
       fc.property(numbers, fc.nat(300), numbers, fc.nat(300), (r1, n1, r2, n2) => {
         const difference = compareBytes(changeKey(revision(r1), n1), changeKey(revision(r2), n2));
         expect(Math.sign(difference)).toBe(Math.sign(r1 - r2 || n1 - n2));
@@ -117,8 +117,8 @@ describe('system keys', () => {
     );
   });
 
-  test('batches of a session lie between it and the next one', () => {
-    fc.assert(
+  test('batches of a session lie between it and the next one', async () => {
+    await fc.assert(
       fc.property(fc.nat(1e9), numbers, (session, batchNo) => {
         const bytes = sessionBatchKey(session, batchNo);
         expect(compareBytes(sessionBatchKey(session, 0), bytes)).toBeLessThanOrEqual(0);
@@ -127,8 +127,8 @@ describe('system keys', () => {
     );
   });
 
-  test('the expiry index sorts by due time and lies within its bounds', () => {
-    fc.assert(
+  test('the expiry index sorts by due time and lies within its bounds', async () => {
+    await fc.assert(
       fc.property(numbers, numbers, key, key, (a, b, idA, idB) => {
         const first = expiryKey(a, ExpiryKind.key, idA);
         const second = expiryKey(b, ExpiryKind.session, idB);
@@ -141,13 +141,13 @@ describe('system keys', () => {
     );
   });
 
-  test('idempotency keys of different owners never collide', () => {
+  test('idempotency keys of different owners never collide', async () => {
     const parts = fc.tuple(
       fc.string({ maxLength: 3 }),
       fc.constantFrom('a', 'ab'),
       fc.string({ maxLength: 3 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(parts, parts, (a, b) => {
         const equal = compareBytes(idempotencyTableKey(...a), idempotencyTableKey(...b)) === 0;
         expect(equal).toBe(JSON.stringify(a) === JSON.stringify(b));

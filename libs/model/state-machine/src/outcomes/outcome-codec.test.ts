@@ -42,16 +42,16 @@ const batch: fc.Arbitrary<BatchOutcome> = fc.oneof(
   }),
 );
 
-test('batch outcomes round-trip', () => {
-  fc.assert(
+test('batch outcomes round-trip', async () => {
+  await fc.assert(
     fc.property(batch, (each) => {
       expect(decodeOutcomes(encodeOutcomes(each))).toEqual(each);
     }),
   );
 });
 
-test('outcomes encoded one by one give the same bytes as when encoded together', () => {
-  fc.assert(
+test('outcomes encoded one by one give the same bytes as when encoded together', async () => {
+  await fc.assert(
     fc.property(fc.array(outcome), (outcomes) => {
       const writer = new ByteWriter();
       beginApplied(writer, outcomes.length);
@@ -61,8 +61,8 @@ test('outcomes encoded one by one give the same bytes as when encoded together',
   );
 });
 
-test('damaged bytes throw DecodeError and nothing else', () => {
-  fc.assert(
+test('damaged bytes throw DecodeError and nothing else', async () => {
+  await fc.assert(
     fc.property(batch, fc.nat(), fc.nat(255), (each, place, byte) => {
       const bytes = encodeOutcomes(each).slice();
       const cut = bytes.subarray(0, place % bytes.length);

@@ -155,8 +155,8 @@ function itemsOf({ entries, prefixes }: RangeResult): { keys: string[]; prefixes
 const entries = fc.array(entry, { minLength: 1, maxLength: 12 });
 const parameters = { numRuns: amount(150, 3000) };
 
-test('the pages of a range are the range as it was when the first one was read', () => {
-  fc.assert(
+test('the pages of a range are the range as it was when the first one was read', async () => {
+  await fc.assert(
     fc.property(
       entries,
       asked,
@@ -201,8 +201,8 @@ test('the pages of a range are the range as it was when the first one was read',
   );
 });
 
-test('the pages of a history are every version that existed when the first page was read', () => {
-  fc.assert(
+test('the pages of a history are every version that existed when the first page was read', async () => {
+  await fc.assert(
     fc.property(entries, fc.array(page, { minLength: 1, maxLength: 3 }), (log, pages) => {
       const pair = new Pair();
       for (const each of log) pair.write(each);
@@ -226,8 +226,8 @@ test('the pages of a history are every version that existed when the first page 
   );
 });
 
-test('the slices of a count of namespaces add up to what was live at the first slice', () => {
-  fc.assert(
+test('the slices of a count of namespaces add up to what was live at the first slice', async () => {
+  await fc.assert(
     fc.property(entries, entry, (log, between) => {
       const pair = new Pair();
       for (const each of log) pair.write(each);

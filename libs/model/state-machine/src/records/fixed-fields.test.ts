@@ -3,9 +3,9 @@ import * as fc from 'fast-check';
 import { readU32, readU64, utf8Length, writeU32, writeU64, writeUtf8 } from './fixed-fields.ts';
 
 describe('integers', () => {
-  test('every 32-bit and every 53-bit integer round-trips', () => {
+  test('every 32-bit and every 53-bit integer round-trips', async () => {
     const bytes = new Uint8Array(14);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(0xffff_ffff), fc.maxSafeNat(), (word, long) => {
         writeU32(bytes, 1, word);
         writeU64(bytes, 5, long);
@@ -32,11 +32,11 @@ describe('integers', () => {
 });
 
 describe('text', () => {
-  test('length and bytes are those of UTF-8, lone surrogates included', () => {
+  test('length and bytes are those of UTF-8, lone surrogates included', async () => {
     const text = fc.string({
       unit: fc.oneof(fc.string(), fc.constantFrom('\ud800', '\udc00', '€')),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(text, (value) => {
         const expected = encodeUtf8(value);
         expect(utf8Length(value)).toBe(expected.length);

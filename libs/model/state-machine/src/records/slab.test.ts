@@ -1,12 +1,12 @@
 import * as fc from 'fast-check';
 import { Slab } from './slab.ts';
 
-test('pieces have the length asked for, are zero, and never overlap', () => {
+test('pieces have the length asked for, are zero, and never overlap', async () => {
   const lengths = fc.array(fc.oneof(fc.nat(300), fc.integer({ min: 8000, max: 9000 })), {
     minLength: 1,
     maxLength: 60,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(lengths, (wanted) => {
       const slab = new Slab();
       const pieces = wanted.map((length, i) => {

@@ -31,16 +31,16 @@ const value: fc.Arbitrary<ValueRecord> = fc.record({
 });
 
 describe('value records', () => {
-  test('round-trip', () => {
-    fc.assert(
+  test('round-trip', async () => {
+    await fc.assert(
       fc.property(value, (record) => {
         expect(decodeRecord(encodeValueRecord(record))).toEqual(record);
       }),
     );
   });
 
-  test('the fields that apply reads are those of the whole record', () => {
-    fc.assert(
+  test('the fields that apply reads are those of the whole record', async () => {
+    await fc.assert(
       fc.property(value, (record) => {
         const bytes = encodeValueRecord(record);
         expect(isValueRecord(bytes)).toBe(true);
@@ -57,8 +57,8 @@ describe('value records', () => {
     );
   });
 
-  test('a decoded value is a view into the record', () => {
-    const [record] = fc.sample(value, { numRuns: 1, seed: 7 });
+  test('a decoded value is a view into the record', async () => {
+    const [record] = await fc.sample(value, { numRuns: 1, seed: 7 });
     const bytes = encodeValueRecord({ ...(record as ValueRecord), value: Uint8Array.of(1, 2) });
     const decoded = decodeRecord(bytes) as ValueRecord;
     expect(decoded.value.buffer).toBe(bytes.buffer);
@@ -75,8 +75,8 @@ describe('tombstones', () => {
 });
 
 describe('damaged records', () => {
-  test('throw DecodeError and nothing else', () => {
-    fc.assert(
+  test('throw DecodeError and nothing else', async () => {
+    await fc.assert(
       fc.property(value, fc.nat(), fc.nat(255), (record, place, byte) => {
         const bytes = encodeValueRecord(record);
         const cut = bytes.subarray(0, place % bytes.length);

@@ -168,7 +168,7 @@ function newKey(): { readonly publicKey: KeyObject; readonly privateKey: KeyObje
 }
 
 function pem(key: KeyObject): string {
-  return key.export({ type: 'pkcs8', format: 'pem' }) as string;
+  return key.export({ type: 'pkcs8', format: 'pem' });
 }
 
 function publicKeyInfoOf(key: KeyObject): SubjectPublicKeyInfo {

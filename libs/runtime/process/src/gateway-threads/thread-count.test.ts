@@ -17,7 +17,7 @@ test.each([
   [64, 65_536, 8],
 ])('auto on %i cores in %i MiB chooses %i, which fits', (cores, mib, gatewayThreads) => {
   const machine = { cores, limitBytes: mib * MIB };
-  expect(chooseThreads('auto', NODE, machine, () => true)).toEqual({ gatewayThreads });
+  expect(chooseThreads('auto', NODE, machine)).toEqual({ gatewayThreads });
   const budget = budgetMemory({ ...machine, parts: NODE, set: {}, gatewayThreads });
   expect(budget.warning).toBeUndefined();
 });
@@ -30,10 +30,6 @@ test('threads share the memory for requests, and too many for the limit cause a 
 });
 
 test('a process that cannot have threads runs one, and says why', () => {
-  expect(chooseThreads(4, NODE, LARGE, () => false)).toEqual({
-    gatewayThreads: 1,
-    warning: expect.stringContaining('update Node.js'),
-  });
   expect(chooseThreads('auto', ['gateway'], LARGE)).toEqual({ gatewayThreads: 1 });
   expect(chooseThreads(4, ['gateway'], LARGE)).toEqual({
     gatewayThreads: 1,

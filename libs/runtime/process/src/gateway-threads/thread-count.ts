@@ -1,7 +1,4 @@
 /** How many threads serve the connections of a node (ADR 41). */
-import { Socket } from 'node:net';
-import type { Transferable } from 'node:worker_threads';
-import { errorCode } from '@kvstore/lifecycle';
 import type { ServicePart } from '../memory/memory-budget.ts';
 import { autoThreads, type Machine } from './auto-threads.ts';
 
@@ -14,7 +11,6 @@ export function chooseThreads(
   option: number | 'auto',
   parts: readonly ServicePart[],
   machine: Machine,
-  canTransfer = canTransferSockets,
 ): { readonly gatewayThreads: number; readonly warning?: string } {
   const wanted = option === 'auto' ? autoThreads(machine) : option;
   if (wanted === 1 || !parts.includes('gateway')) return { gatewayThreads: 1 };
@@ -24,22 +20,5 @@ export function chooseThreads(
     const warning = 'gateway_threads has no effect on a gateway process: start more gateways';
     return { gatewayThreads: 1, warning };
   }
-  if (canTransfer()) return { gatewayThreads: wanted };
-  const warning = `this node runs 1 gateway thread instead of ${wanted}, because Node.js ${process.versions.node} cannot pass connections between threads: update Node.js`;
-  return { gatewayThreads: 1, warning };
-}
-
-/**
- * Whether this Node.js can pass a connection to another thread. The test transfers an unconnected
- * socket, which is expected to fail. Only versions that support socket transfers fail with the
- * error code below.
- */
-function canTransferSockets(): boolean {
-  const socket = new Socket();
-  try {
-    structuredClone(socket, { transfer: [socket as unknown as Transferable] });
-    return false;
-  } catch (error) {
-    return errorCode(error) === 'ERR_WORKER_HANDLE_NOT_TRANSFERABLE';
-  }
+  return { gatewayThreads: wanted };
 }

@@ -32,16 +32,6 @@ type GarbageBudget = Pick<MemoryBudget, 'garbageBytes' | 'pauseAboveBytes'>;
 const SOFT_TRIGGER = 80;
 const HARD_TRIGGER = 95;
 /**
- * V8 scavenges when newly allocated buffers total this multiple of
- * `--scavenger-max-new-space-capacity-mb`.
- */
-const YOUNG_BUFFERS_CAPACITY_FACTOR = 4;
-/**
- * The V8 version of Node.js 24. Later versions print an error for
- * `--scavenger-max-new-space-capacity-mb`, and use their own limit for young buffers.
- */
-const LAST_V8_WITH_SCAVENGER_FLAG = 13;
-/**
  * The size of the dummy buffer in `heldBytes`. A smaller one would be allocated on the heap, and
  * would not update V8's count of external memory.
  */
@@ -56,19 +46,12 @@ const YOUNG_HEAP_BYTES = 32 * MIB;
  * after all code has been loaded.
  *
  * `garbageBytes` is how much garbage may accumulate. One half is for newly allocated ("young")
- * buffers, and a flag makes V8 scavenge when they reach that size. The other half is for older
- * garbage, which `limitGarbage` bounds.
+ * buffers, which V8 frees by scavenging. The other half is for older garbage, which `limitGarbage`
+ * bounds.
  */
 export function tuneHeaps(budget: GarbageBudget): void {
   setFlagsFromString(`--incremental-marking-soft-trigger=${SOFT_TRIGGER}`);
   setFlagsFromString(`--incremental-marking-hard-trigger=${HARD_TRIGGER}`);
-  const scavengerCapacityMb = Math.max(
-    2,
-    Math.floor(budget.garbageBytes / 2 / YOUNG_BUFFERS_CAPACITY_FACTOR / MIB),
-  );
-  if (Number.parseInt(process.versions.v8, 10) <= LAST_V8_WITH_SCAVENGER_FLAG) {
-    setFlagsFromString(`--scavenger-max-new-space-capacity-mb=${scavengerCapacityMb}`);
-  }
   let growthFactor = 2;
   afterEachGc(() => {
     // A factor of 1 stops the young generation from growing. The factor is chosen after each GC,

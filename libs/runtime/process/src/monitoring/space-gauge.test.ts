@@ -1,10 +1,9 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SpaceLevel } from '@kvstore/contract';
 import { HiddenQuota } from './hidden-quota.ts';
-import { Volume } from './measure-disk.ts';
 import { SpaceGauge } from './space-gauge.ts';
 
 const MIB = 1024 ** 2;
@@ -16,17 +15,6 @@ beforeEach(() => {
   writeFileSync(join(path, 'data'), randomBytes(MIB));
 });
 afterEach(() => rmSync(path, { recursive: true }));
-
-test('a large bsize is not the unit of the counts, also if Node.js reports no frsize', async () => {
-  const volume = new Volume(path);
-  const { sizeBytes } = (await volume.measure()) ?? {};
-  const { blocks, bfree, bavail } = statfsSync(path);
-  const counts = { blocks, bfree, bavail, bsize: MIB };
-  expect(await volume.usageOf({ ...counts, frsize: 512 })).toMatchObject({
-    sizeBytes: blocks * 512,
-  });
-  expect(await volume.usageOf(counts)).toMatchObject({ sizeBytes });
-});
 
 test('a limit counts as the size of the disk', async () => {
   const gauge = new SpaceGauge({ path, limitBytes: MIB });

@@ -126,7 +126,7 @@ test('a part begins before all versions of a key, also where segments begin amon
   ]);
 });
 
-const turn = (): Promise<void> => new Promise(setImmediate);
+const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 test.each(some([3, 2, 4, 6], 1))(
   'with %i compactors, reads see what the model has',

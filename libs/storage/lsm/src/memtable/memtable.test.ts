@@ -31,8 +31,8 @@ const stored: fc.Arbitrary<Stored> = fc.oneof(
 );
 
 describe('Memtable', () => {
-  test('agrees with a sorted map on every read, in both directions, and from shared memory', () => {
-    fc.assert(
+  test('agrees with a sorted map on every read, in both directions, and from shared memory', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(key, stored), { maxLength: 120 }),
         fc.array(key, { minLength: 1, maxLength: 10 }),
@@ -67,9 +67,9 @@ describe('Memtable', () => {
     );
   });
 
-  test('`first` agrees with a sorted map, and searches between writes keep the order', () => {
+  test('`first` agrees with a sorted map, and searches between writes keep the order', async () => {
     const step = fc.tuple(key, fc.nat(6), fc.boolean());
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 150 }), (steps) => {
         const memtable = new Memtable(NO_FILTER);
         const model = new Map<string, Uint8Array>();
@@ -104,9 +104,9 @@ describe('Memtable', () => {
     .map(([space, a, b, at]) => Uint8Array.of(space, a, b, 0, 255 - at));
   const versionPrefix = (at: Uint8Array): number => (at[0] === 7 ? 3 : 0);
 
-  test('with filter prefixes it agrees with a sorted map after every step', () => {
+  test('with filter prefixes it agrees with a sorted map after every step', async () => {
     const step = fc.tuple(versionKey, fc.constantFrom('put', 'delete', 'find', 'first'));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
         const memtable = new Memtable(versionPrefix);
         const model = new Map<string, Stored>();

@@ -79,8 +79,8 @@ function firstsOf(entries: readonly Entry[], length: number): Entry[] {
 }
 
 describe('Block', () => {
-  test('finds and walks what was written, from anywhere, in both directions', () => {
-    fc.assert(
+  test('finds and walks what was written, from anywhere, in both directions', async () => {
+    await fc.assert(
       fc.property(sortedEntries, fc.array(key, { maxLength: 12 }), (entries, probes) => {
         const block = new Block(build(entries));
         expect(read(block.descend(undefined))).toEqual(entries.toReversed());
@@ -146,8 +146,8 @@ describe('Block', () => {
     expect(() => writer.add(Uint8Array.of(1), TOMBSTONE)).toThrow('ascend');
   });
 
-  test('damaged bytes end in a DecodeError or an answer, never in a hang or another error', () => {
-    fc.assert(
+  test('damaged bytes end in a DecodeError or an answer, never in a hang or another error', async () => {
+    await fc.assert(
       fc.property(
         sortedEntries,
         fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 4 }),

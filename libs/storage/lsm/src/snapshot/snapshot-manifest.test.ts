@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { chain, DecodeError, logIndex, term } from '@kvstore/std';
 import { Compression, type SegmentMetadata } from '../segment/segment-metadata.ts';
 import type { ManifestState } from '../version/manifest.ts';
@@ -112,7 +112,7 @@ test('a name that is not a SHA-256 is refused, because it is used as a path', ()
   }
 });
 
-test('truncated, modified and random bytes either decode or throw a DecodeError', () => {
+test('truncated, modified and random bytes either decode or throw a DecodeError', async () => {
   const decode = (bytes: Uint8Array): void => {
     try {
       decodeSnapshotManifest(bytes);
@@ -123,7 +123,7 @@ test('truncated, modified and random bytes either decode or throw a DecodeError'
   for (let length = 0; length < encoded.length; length++) {
     expect(() => decodeSnapshotManifest(encoded.subarray(0, length))).toThrow(DecodeError);
   }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(encoded.length - 1), fc.nat(255), (place, value) => {
       const changed = encoded.slice();
       changed[place] = value;
@@ -131,7 +131,7 @@ test('truncated, modified and random bytes either decode or throw a DecodeError'
     }),
     { numRuns: 2_000 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (rest) => {
       decode(Uint8Array.from([0, 1, ...rest]));
       decode(Uint8Array.from([0, 2, ...rest]));

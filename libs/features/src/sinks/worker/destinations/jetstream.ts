@@ -134,6 +134,7 @@ function credentialsOf(fields: Fields): Omit<ConnectionOptions, 'servers'> {
   try {
     const authenticator = credsAuthenticator(readFileSync(path));
     // The authenticator parses the file lazily, so call it once to validate the file.
+    // oxlint-disable-next-line typescript/no-floating-promises -- This one is synchronous.
     authenticator('');
     return { authenticator };
   } catch (error) {
