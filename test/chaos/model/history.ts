@@ -2,6 +2,7 @@
 import type { Compare, Seen, ToldStep, TransactionStep } from '@kvstore/testing';
 import type { Need, Person } from './people.ts';
 import type { State } from './rules/change-log.ts';
+import type { ColorBounds, KeyBounds } from './selections.ts';
 
 export class History {
   readonly calls: Call[] = [];
@@ -16,11 +17,15 @@ export class History {
   readonly watches: RecordedWatch[] = [];
   /** The time before which each lease must not expire. */
   readonly leaseDeadlines = new Map<number, number>();
+  /** Each person's last lease whose keys only that person may write. */
+  readonly privateLeases = new Map<Person, number>();
   /** From the first fault until every caller has been served after the last one. */
   readonly faults: Period = { from: Infinity, to: Infinity };
   /** From this time on, only one caller works at a time. */
   aloneFrom = Infinity;
   readonly suspensions: Suspension[] = [];
+  /** The paths of the fields that answered requests have set, such as `Put.conditions.exists`. */
+  readonly usedFields = new Set<string>();
   /** Violations that were seen during the run. */
   readonly violations: Violation[] = [];
 
@@ -154,12 +159,16 @@ export interface RecordedWatch {
   readonly person: Person;
   readonly query: WatchQuery;
   readonly messages: WatchMessage[];
-  /** Set for a view that the client fills by a listing, which hides keys that have expired. */
+  /** Set for a snapshot that the client reads by a listing, which hides keys that have expired. */
   readonly isListed?: boolean;
 }
 
 export interface WatchQuery {
   readonly prefix: string;
+  /** Selects a part of the prefix. A live query of an index has none. */
+  readonly part?: Required<KeyBounds> | { readonly key: string } | undefined;
+  /** Makes it a live query in the order of colors. */
+  readonly colors?: ColorBounds | undefined;
   /** Makes it a live query. */
   readonly color: string | undefined;
   /** Makes it a live query in the order of `create_revision`. */
@@ -172,6 +181,10 @@ export interface WatchQuery {
   readonly fromRevision: number | undefined;
   /** Asks for a snapshot in place of lost history, as a program does that has saved its position. */
   readonly mayStartOver?: boolean;
+  /** Makes the client take the snapshot from `batches()`, and not from a view. */
+  readonly isBatched?: boolean;
+  /** The interval of progress messages, where the protocol lets the caller choose it. */
+  readonly progressMs?: number | undefined;
 }
 
 export interface WatchMessage {

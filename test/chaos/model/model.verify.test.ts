@@ -6,6 +6,8 @@ import { IS_CI, runSeed } from '@kvstore/testing';
 import { MODELLED_OPERATIONS } from './actions/catalogue.ts';
 import { CHOICES, circumstancesOf } from './circumstances.ts';
 import { CHECKOUT } from './product.ts';
+import { recordCalls } from './reach/client-methods.ts';
+import { unusedNames } from './reach/reach.ts';
 import { describeSeed } from './report.ts';
 import { runModel } from './seed-run.ts';
 
@@ -15,6 +17,7 @@ const SEED_MS_MAX = 900_000;
 
 const newSeeds = Array.from({ length: NEW_SEEDS }, (_, i) => 100 * runSeed() + i);
 const succeeded = new Set<string>();
+const [calledMethods, usedFields] = [new Set<string>(), new Set<string>()];
 let evidence: string;
 
 beforeAll(() => void (evidence = mkdtempSync(join(tmpdir(), 'kvstore-chaos-report-'))));
@@ -32,7 +35,9 @@ test('the seeds of CI have every value of every circumstance', () => {
 test.each(IS_CI ? CI_SEEDS : [...CI_SEEDS, ...newSeeds])(
   'seed %d keeps all rules',
   async (seed) => {
-    const report = await runModel(seed, CHECKOUT, evidence);
+    const stopRecording = recordCalls(calledMethods);
+    const report = await runModel(seed, CHECKOUT, evidence).finally(stopRecording);
+    for (const path of report.history.usedFields) usedFields.add(path);
     for (const { name, code } of report.history.calls) if (code === 'OK') succeeded.add(name);
     if (report.violations.length > 0)
       throw new Error(`${describeSeed(report)}\nkept in ${evidence}`);
@@ -42,4 +47,8 @@ test.each(IS_CI ? CI_SEEDS : [...CI_SEEDS, ...newSeeds])(
 
 test('each operation of the model has succeeded in one of these seeds', () => {
   expect(MODELLED_OPERATIONS.filter((name) => !succeeded.has(name))).toEqual([]);
+});
+
+test('these seeds have used each method of the client and each field of a request, except those in reach.ts', () => {
+  expect(unusedNames(calledMethods, usedFields)).toEqual([]);
 });

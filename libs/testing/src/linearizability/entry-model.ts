@@ -118,7 +118,10 @@ function holds({ target, relation, operand }: Compare, entry: Entry | undefined)
   if (target === 'value') {
     return entry !== undefined && (entry.value === operand) === (relation === 'equal');
   }
-  return (numberOf(target, entry) === operand) === (relation === 'equal');
+  const number = numberOf(target, entry);
+  if (relation === 'less') return number < operand;
+  if (relation === 'greater') return number > operand;
+  return (number === operand) === (relation === 'equal');
 }
 
 function numberOf(target: Exclude<Compare['target'], 'value'>, entry: Entry | undefined): number {

@@ -12,13 +12,13 @@ type Common = Pick<Operation, 'client' | 'protocol' | 'gateway' | 'call' | 'retu
 /** For a missing key, numbers are 0, and a comparison of its value is always false. */
 export type Compare = {
   readonly key: string;
-  readonly relation: 'equal' | 'not-equal';
 } & (
   | {
       readonly target: 'version' | 'create-revision' | 'mod-revision' | 'exists';
+      readonly relation: 'equal' | 'not-equal' | 'less' | 'greater';
       readonly operand: number;
     }
-  | { readonly target: 'value'; readonly operand: string }
+  | { readonly target: 'value'; readonly relation: 'equal' | 'not-equal'; readonly operand: string }
 );
 
 export type TransactionStep =

@@ -2,9 +2,16 @@
 import { Limits } from '@kvstore/contract';
 import type { Caller } from '../callers/caller.ts';
 import { type Need, reads, writes } from '../people.ts';
-import { JSON_TYPE, seenOf } from '../values.ts';
-import { COUNTERS, drawKeys, numberedKeys } from './choices.ts';
-import { absenceChecks, KEY_EXISTS, needOfPlainPut } from './creation.ts';
+import { seenOf } from '../values.ts';
+import {
+  COUNTERS,
+  drawExpiry,
+  drawKeys,
+  drawPresentLevel,
+  drawReadLevel,
+  LINEARIZABLE,
+  numberedKeys,
+} from './choices.ts';
 import {
   claimDelete,
   claimGet,
@@ -12,8 +19,10 @@ import {
   claimWrite,
   deleteKey,
   getKey,
+  hasVersion,
+  intentOfPut,
+  type PutChoices,
   putKey,
-  putStep,
 } from './single-keys.ts';
 import { incrementKey } from './transactions.ts';
 
@@ -22,37 +31,56 @@ const BULK_VALUE_BYTES = [100, 1_024, 3_200];
 /** Without the client, each concurrent call takes a connection or a stream. */
 const PLAIN_CALLS_MAX = 8;
 
-export async function putBatch(caller: Caller, keys: readonly string[]): Promise<void> {
+export async function putBatch(
+  caller: Caller,
+  keys: readonly string[],
+  choose: (key: string) => PutChoices = () => ({}),
+): Promise<void> {
   const values = drawValues(caller, keys);
-  const entries = keys.map((key, i) => ({ key, value: values[i]!, content_type: JSON_TYPE }));
-  const needs = keys.map((key) => needOfPlainPut(caller, key));
-  const batch = await caller.send('BatchPut', { entries }, needsOfBatch(needs));
-  for (const [i, { key, value }] of entries.entries()) {
-    const own = needs.slice(i, i + 1);
-    const compares = absenceChecks(caller, own);
-    const answerCodes = compares.length > 0 ? [KEY_EXISTS] : [];
-    const { call, reply } = caller.itemOf(batch, i, { needs: own, answerCodes });
-    const plan = { compares, success: [putStep(key, value)] };
+  const puts = keys.map((key, i) => {
+    const choices = { value: values[i]!, ...choose(key) };
+    const { fields, ...intent } = intentOfPut(caller, key, choices);
+    const version = choices.condition?.fields.conditions?.version;
+    return {
+      entry: { ...fields, ...(version !== undefined && { if_version: version }) },
+      ...intent,
+    };
+  });
+  const request = { entries: puts.map(({ entry }) => entry) };
+  const batch = await caller.send(
+    'BatchPut',
+    request,
+    needsOfBatch(puts.flatMap((it) => it.needs)),
+  );
+  for (const [i, { entry, plan, ...own }] of puts.entries()) {
+    const { call, reply } = caller.itemOf(batch, i, own);
     const written = reply && { ...reply, revision: reply.mod_revision ?? 0 };
-    claimWrite(caller, key, { call, reply: written }, () => plan);
+    claimWrite(caller, entry.key, { call, reply: written }, () => plan);
   }
 }
 
+/** In the dense phase, some entries have an expiry or a condition. */
 export function batchPut(caller: Caller, isBulk?: boolean): Promise<void> {
-  return putBatch(caller, drawKeys(caller, Limits.batchItemsMax, isBulk));
+  const { dice, focus, seen } = caller;
+  return putBatch(caller, drawKeys(caller, Limits.batchItemsMax, isBulk), (key) => {
+    if (focus === undefined || !dice.oneIn(4)) return {};
+    if (dice.oneIn(2)) return { expiry: drawExpiry(caller) };
+    return { condition: hasVersion(key, seen.get(key)?.version ?? 0) };
+  });
 }
 
 export async function batchGet(caller: Caller, isBulk?: boolean): Promise<void> {
   const keys = drawKeys(caller, Limits.batchItemsMax, isBulk);
-  const hasField = caller.hasVersion('0.6.0') && !caller.name.endsWith('graphql');
-  const snapshot = hasField && caller.dice.oneIn(2);
-  const request = { keys, ...(snapshot && { snapshot }) };
+  const hasFields = caller.hasVersion('0.6.0') && !caller.usesGraphql;
+  const snapshot = hasFields && caller.dice.oneIn(2);
+  const level = snapshot ? LINEARIZABLE : (hasFields ? drawReadLevel : drawPresentLevel)(caller);
+  const request = { keys, ...level.fields, ...(snapshot && { snapshot }) };
   const batch = await caller.send('BatchGet', request, needsOfBatch(keys.map(reads)));
   const items = keys.map((key, i) => ({
     key,
     ...caller.itemOf(batch, i, { needs: [reads(key)], answerCodes: ['KEY_NOT_FOUND'] }),
   }));
-  for (const item of items) claimGet(caller, item.key, item);
+  for (const item of items) claimGet(caller, item.key, item, level);
   const answered = items.filter(({ call }) => call.code === 'OK' || call.code === 'KEY_NOT_FOUND');
   if (!snapshot || answered.length === 0) return;
   const seen = new Map(answered.map(({ key, reply }) => [key, seenOf(reply)]));

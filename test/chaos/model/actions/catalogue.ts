@@ -9,18 +9,27 @@ import { READER } from '../people.ts';
 import { aggregate, namespaces, traverse, usage } from './analytics.ts';
 import { batchDelete, batchGet, batchPut, concurrentReads, concurrentWrites } from './batches.ts';
 import { burstOfIncrements, burstOfPuts, burstOfWrites } from './bursts.ts';
+import { getMany, getStream, iterate } from './client-reads.ts';
 import { addJob, lead, runOnce, transfers } from './coordination.ts';
 import { chainJobs, moveJob, removeJob } from './job-ids.ts';
 import { sendMessage, sharedSeries } from './inbox.ts';
-import { lease } from './leases.ts';
+import { foreignLease, lease } from './leases.ts';
 import { feed, history, list, queryIndex } from './listings.ts';
 import { lock, withLock } from './locks.ts';
 import { mistakes } from './mistakes.ts';
 import { deleteRange } from './range-deletes.ts';
-import { series } from './series.ts';
+import { script } from './scripts/catalogue.ts';
+import { series, seriesQuery } from './series.ts';
 import { compareAndSwap, get, largeValue, patch, put, remove, setTtl } from './single-keys.ts';
 import { contendedTransactions, transactReads, transactWrites } from './transact.ts';
-import { increment, readingTransaction, snapshotRead, transaction } from './transactions.ts';
+import {
+  guardedTransaction,
+  increment,
+  largeTransaction,
+  readingTransaction,
+  snapshotRead,
+  transaction,
+} from './transactions.ts';
 import { update } from './update.ts';
 
 /** Makes some calls, and records what their answers claim. */
@@ -32,7 +41,6 @@ const WATCHERS = 'Each caller has watchers, which run beside its actions.';
 const CIRCUMSTANCE = 'It sets up the circumstances, or is part of a fault.';
 const ADMINISTRATION = 'It reads and changes no key.';
 const OTHER_SYSTEM = 'It needs a receiver or a second store: see test/data and test/regions.';
-const WRAPPER = 'It only wraps calls that the model makes.';
 
 const OPERATIONS: Readonly<Record<OperationName | 'Watch', Coverage>> = {
   Watch: WATCHERS,
@@ -47,7 +55,7 @@ const OPERATIONS: Readonly<Record<OperationName | 'Watch', Coverage>> = {
   Usage: [usage],
   Aggregate: [aggregate],
   SeriesAppend: [series, sharedSeries],
-  SeriesGet: [series],
+  SeriesGet: [series, seriesQuery],
   SeriesDelete: [series],
   Changes: [feed],
   SetTtl: [setTtl],
@@ -58,6 +66,8 @@ const OPERATIONS: Readonly<Record<OperationName | 'Watch', Coverage>> = {
   BatchDelete: [batchDelete],
   Transaction: [
     transaction,
+    guardedTransaction,
+    largeTransaction,
     readingTransaction,
     snapshotRead,
     increment,
@@ -70,7 +80,7 @@ const OPERATIONS: Readonly<Record<OperationName | 'Watch', Coverage>> = {
   LockAcquire: [lock],
   LockGet: [lock],
   LockRelease: [lock],
-  LeaseRevoke: [lease],
+  LeaseRevoke: [lease, foreignLease],
   IndexAdd: CIRCUMSTANCE,
   IndexGet: ADMINISTRATION,
   IndexList: ADMINISTRATION,
@@ -180,18 +190,18 @@ const CLIENT_METHODS: Readonly<Record<keyof KvClient & string, Coverage>> = {
   close: CIRCUMSTANCE,
   withToken: CIRCUMSTANCE,
   namespaceName: ADMINISTRATION,
-  namespace: WRAPPER,
-  getMany: WRAPPER,
-  getStream: WRAPPER,
-  list: WRAPPER,
-  keys: WRAPPER,
-  find: WRAPPER,
-  findOne: WRAPPER,
-  counter: WRAPPER,
-  collection: WRAPPER,
-  transaction: WRAPPER,
-  series: WRAPPER,
-  seriesNames: WRAPPER,
+  namespace: [script],
+  getMany: [getMany],
+  getStream: [getStream],
+  list: [iterate],
+  keys: [iterate],
+  find: [iterate],
+  findOne: [iterate],
+  counter: [script],
+  collection: [iterate, script],
+  transaction: [script],
+  series: [script],
+  seriesNames: [script],
 };
 
 export const READING_ACTIONS: ReadonlySet<Action> = new Set([
@@ -209,6 +219,18 @@ export const READING_ACTIONS: ReadonlySet<Action> = new Set([
   readingTransaction,
   snapshotRead,
   transactReads,
+  iterate,
+  getMany,
+  getStream,
+]);
+/** These belong to the dense phase alone. Under faults, they would only repeat the requests of other actions. */
+export const CALM_ACTIONS: ReadonlySet<Action> = new Set([
+  iterate,
+  getMany,
+  getStream,
+  script,
+  seriesQuery,
+  foreignLease,
 ]);
 /** The reader also tries two writes. */
 const ACTIONS_OF_READER: ReadonlySet<Action> = new Set([...READING_ACTIONS, setTtl, remove]);

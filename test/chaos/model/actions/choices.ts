@@ -70,10 +70,19 @@ export function drawPrefix(caller: Caller): string {
   return caller.drawFolder() + caller.dice.pick(['doc/', 'doc/', 'old/', '']);
 }
 
+/** Keys end in numbers, so a digit divides them into folders too. */
+export function drawDelimiter({ dice, focus }: Caller): string {
+  return dice.pick(focus ? ['1', '2'] : ['/', '1']);
+}
+
 /** A prefix that an index of colors covers. */
 export function drawIndexedPrefix(caller: Caller): string {
   const prefix = drawPrefix(caller);
   return indexOf(prefix) ? prefix : `${SHARED_FOLDER}doc/`;
+}
+
+export function drawExpiry({ dice }: Caller): Expiry {
+  return dice.pick<Expiry>([{}, {}, 'keep', { ttlSeconds: 1 }, { ttlSeconds: 600 }]);
 }
 
 export function expiryFields(
@@ -93,6 +102,12 @@ export interface ReadLevel {
 }
 
 export const LINEARIZABLE: ReadLevel = { fields: {}, at: (revision) => ({ revision }) };
+
+/** For an operation that cannot read a given revision. */
+export function drawPresentLevel(caller: Caller): ReadLevel {
+  const level = drawReadLevel(caller);
+  return level.fields.revision === undefined ? level : LINEARIZABLE;
+}
 
 export function drawReadLevel(caller: Caller): ReadLevel {
   const { dice, scene, revision: known } = caller;

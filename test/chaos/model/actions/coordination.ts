@@ -2,6 +2,7 @@
  * `transact`, queues, `once` and elections. They write keys of their own choice, so they live in another namespace,
  * which the change log does not cover. Each effect adds 1 to a key of its own, and `callers/job-workers.ts` counts them.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { type CallOptions, type KvClient, millisecondsOf, type Transaction } from '@kvstore/client';
 import type { Caller } from '../callers/caller.ts';
 import type { Call } from '../history.ts';
@@ -12,8 +13,8 @@ import { numberedKeys } from './choices.ts';
 
 export interface ModelJob {
   readonly effect: string;
-  /** What happens to its first attempt. */
-  readonly fate: (typeof FATES)[number];
+  /** What happens to its first attempt. A job that `returns` puts its effect, and never calls `complete`. */
+  readonly fate: (typeof FATES)[number] | 'returns';
   /** The effects of the jobs that follow it under its id. */
   readonly chain?: readonly string[];
 }
@@ -65,37 +66,54 @@ export async function transfers(caller: Caller): Promise<void> {
   });
 }
 
+/** One of the rivals adds the job. From then on its id is known, wherever the workers move it. */
 export async function addJob(caller: Caller): Promise<void> {
-  const job = drawJob(caller);
+  const drawn = drawJob(caller);
+  const job: ModelJob = caller.dice.oneIn(3) ? { ...drawn, fate: 'returns' } : drawn;
   const fields = { id: job.effect, delay: caller.dice.pick([0, 0.2]) };
+  let additions = 0;
   const calls = await asRivals(() =>
-    use(caller, 'add', (kv, options) =>
-      queueOf(kv, phaseOf(caller)).add(job, { ...options, ...fields }),
-    ),
+    use(caller, 'add', async (kv, options) => {
+      const { isNew } = await queueOf(kv, phaseOf(caller)).add(job, { ...options, ...fields });
+      if (isNew && ++additions > 1) caller.report('once', 'a job was added twice');
+    }),
   );
   caller.scene.history.effects.push({ keys: [job.effect], calls });
   expectRuns(caller, job.effect, runsOf(job), calls);
+  if (calls.every(({ code }) => code !== 'OK')) return;
+  await use(caller, 'queue.get', async (kv, options) => {
+    const found = await queueOf(kv, phaseOf(caller)).get(job.effect, options);
+    if (found?.state !== 'done' && !isDeepStrictEqual(found?.data, job))
+      caller.report('once', `an added job was not found: ${JSON.stringify(found)}`);
+  });
 }
 
+/** One of the rivals finishes the tick: by `complete`, or because its function returns. */
 export async function runOnce(caller: Caller): Promise<void> {
   const tick = caller.nextId();
   const effect = EFFECTS + tick;
+  const completes = !caller.dice.oneIn(3);
+  const outcomes: boolean[] = [];
   const calls = await asRivals(() =>
-    use(caller, 'once', (kv, options) =>
-      kv.once(
+    use(caller, 'once', async (kv, options) => {
+      const hasFinished = await kv.once(
         'once',
         tick,
-        ({ complete }) => {
+        async ({ complete }) => {
           caller.scene.history.countRun(effect);
-          return complete((tx) => addTo(tx, effect), options);
+          if (completes) await complete((tx) => addTo(tx, effect), options);
         },
         { prefix: SHARED_FOLDER, ttl: LOCK_TTLS[phaseOf(caller)], signal: deadlineOf(options) },
-      ),
-    ),
+      );
+      outcomes.push(hasFinished);
+    }),
   );
+  if (outcomes.length === RIVALS && outcomes.filter(Boolean).length !== 1)
+    caller.report('once', `not exactly one rival has finished a tick: ${outcomes.join()}`);
   expectRuns(caller, effect, 1, calls);
   // Any error can follow a completion whose answer was lost.
-  caller.scene.history.effects.push({ keys: [effect], calls, mayOutliveErrors: true });
+  if (completes)
+    caller.scene.history.effects.push({ keys: [effect], calls, mayOutliveErrors: true });
 }
 
 /** The fencing tokens of the writes of leaders never fall. */

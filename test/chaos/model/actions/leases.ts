@@ -1,13 +1,16 @@
-/** The life of a lease: it gets keys, is renewed and read, and is then revoked or left to expire. */
+/** The life of a lease: it gets keys, which are then changed. It is renewed and read, and is then revoked or left to expire. */
 import type { Caller } from '../callers/caller.ts';
-import type { Call } from '../history.ts';
-import { INBOX_FOLDER, writes } from '../people.ts';
+import type { Call, Expiry } from '../history.ts';
+import { INBOX_FOLDER, OWNERS, writes } from '../people.ts';
 import type { State } from '../rules/change-log.ts';
 import { difference } from '../rules/difference.ts';
 import { isEarly } from '../rules/expiries.ts';
+import { putBatch } from './batches.ts';
 import { drawKey } from './choices.ts';
 import { deletedKeys, deletion } from './range-deletes.ts';
-import { putKey } from './single-keys.ts';
+import { expireKey, patchKey, putKey } from './single-keys.ts';
+import { commit } from './transactions.ts';
+import { updateKey } from './update.ts';
 
 export const LEASE_GONE = 'LEASE_NOT_FOUND';
 
@@ -16,13 +19,43 @@ export async function lease(caller: Caller): Promise<void> {
   const folder = focus?.folder === INBOX_FOLDER ? INBOX_FOLDER : home;
   const held = await HeldLease.grant(caller, dice.pick([1, 60]));
   if (held === undefined) return;
+  caller.scene.history.privateLeases.set(caller.person, held.id);
   for (const key of dice.list(3, () => drawKey(caller, folder))) {
-    const { call } = await putKey(caller, key, { expiry: { lease: held.id } });
-    held.checkAlive(call);
+    await attach(caller, key, { lease: held.id });
+    await change(caller, key);
   }
+  for (const call of caller.calls) held.checkAlive(call);
   await held.renew();
   await held.read();
   if (!dice.oneIn(3)) await held.revoke();
+}
+
+/** Tries to renew or revoke the lease of another person. */
+export async function foreignLease(caller: Caller): Promise<void> {
+  const { dice, person, scene } = caller;
+  const id = scene.history.privateLeases.get(dice.pick(OWNERS.filter((it) => it !== person)));
+  if (id === undefined || !scene.rights.hasRoles) return;
+  const name = dice.pick(['LeaseKeepAlive', 'LeaseRevoke'] as const);
+  const { call } = await caller.send(name, { lease: id }, [], ['PERMISSION_DENIED', LEASE_GONE]);
+  if (call.code === 'OK') caller.report('rights', `${name} took the lease of another person`);
+}
+
+function attach(caller: Caller, key: string, expiry: Expiry): Promise<unknown> {
+  const way = caller.focus ? caller.dice.pick(['put', 'batch', 'transaction']) : 'put';
+  if (way === 'put') return putKey(caller, key, { expiry });
+  if (way === 'batch') return putBatch(caller, [key], () => ({ expiry }));
+  return commit(caller, {
+    success: [{ kind: 'put', key, value: caller.drawDocument(key), expiry }],
+  });
+}
+
+/** A patch, an update and a put with `keep` leave the key with its lease. A time to live replaces that. */
+async function change(caller: Caller, key: string): Promise<void> {
+  const way = caller.dice.pick(['patch', 'patch', 'patch', 'keep', 'update', 'ttl', 'none']);
+  if (way === 'patch') await patchKey(caller, key);
+  if (way === 'keep') await putKey(caller, key, { expiry: 'keep' });
+  if (way === 'update' && caller.client) await updateKey(caller, key);
+  if (way === 'ttl') await expireKey(caller, key, caller.dice.pick([0, 600]));
 }
 
 export class HeldLease {

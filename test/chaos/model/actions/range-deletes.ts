@@ -4,6 +4,7 @@ import type { Answer, Plan } from '../history.ts';
 import { writes } from '../people.ts';
 import type { State } from '../rules/change-log.ts';
 import type { StoredEntry } from '../rules/change.ts';
+import { drawOpenKeyBounds, isWithin, type KeyBounds } from '../selections.ts';
 import { putBatch } from './batches.ts';
 import { bulkPrefix, drawPrefix, numberedKeys } from './choices.ts';
 
@@ -11,7 +12,10 @@ const STEP_KEYS = 1_000;
 
 export async function deleteRange(caller: Caller): Promise<void> {
   const { dice, scene } = caller;
-  if (caller.focus !== undefined) return deletePrefix(caller, drawPrefix(caller));
+  if (caller.focus !== undefined) {
+    const prefix = drawPrefix(caller);
+    return deletePrefix(caller, prefix, dice.oneIn(2) ? drawOpenKeyBounds(dice, prefix) : {});
+  }
   const folder = caller.drawFolder();
   if (dice.oneIn(3)) return deletePrefix(caller, `${folder}doc/`);
   const prefix = bulkPrefix(caller, folder);
@@ -23,13 +27,17 @@ export async function deleteRange(caller: Caller): Promise<void> {
   await deletePrefix(caller, prefix);
 }
 
-async function deletePrefix(caller: Caller, prefix: string): Promise<void> {
-  const { call, reply } = await caller.send('DeleteRange', { prefix }, [writes(prefix)]);
+async function deletePrefix(caller: Caller, prefix: string, bounds: KeyBounds = {}): Promise<void> {
+  const { call, reply } = await caller.send('DeleteRange', { prefix, ...bounds }, [writes(prefix)]);
+  const within = (entries: StoredEntry[]) => entries.filter(({ key }) => isWithin(key, bounds));
   const first = {
     call,
-    plan: (before: State) => deletion(unexpired(before, prefix).slice(0, STEP_KEYS)),
+    plan: (before: State) => deletion(within(unexpired(before, prefix)).slice(0, STEP_KEYS)),
   };
-  const second = { call, plan: (before: State) => deletion(leftByFirstStep(before, prefix)) };
+  const second = {
+    call,
+    plan: (before: State) => deletion(within(leftByFirstStep(before, prefix))),
+  };
   const { deleted = 0, revision } = reply ?? {};
   if (reply === undefined) {
     caller.claim(first, undefined);

@@ -7,7 +7,14 @@ import type { Answer, Call, Expiry, Plan } from '../history.ts';
 import { reads, SHARED_FOLDER, writes } from '../people.ts';
 import type { State } from '../rules/change-log.ts';
 import { bytesOf, COLORS, digestOf, drawSize, JSON_TYPE, seenOf } from '../values.ts';
-import { drawFile, drawKey, drawReadLevel, expiryFields, LINEARIZABLE } from './choices.ts';
+import {
+  drawExpiry,
+  drawFile,
+  drawKey,
+  drawReadLevel,
+  expiryFields,
+  LINEARIZABLE,
+} from './choices.ts';
 import { absenceChecks, KEY_EXISTS, needOfPlainPut } from './creation.ts';
 
 interface Condition {
@@ -15,7 +22,7 @@ interface Condition {
   readonly compares: readonly Compare[];
 }
 
-interface PutChoices {
+export interface PutChoices {
   readonly value?: string;
   readonly expiry?: Expiry;
   readonly condition?: Condition;
@@ -73,30 +80,30 @@ export async function putKey(
   key: string,
   choices: PutChoices = {},
 ): Promise<Result<ReplyOf<'Put'>>> {
+  const { fields, needs, answerCodes, plan } = intentOfPut(caller, key, choices);
+  const request = { ...fields, ...choices.condition?.fields };
+  const result = await caller.send('Put', request, needs, answerCodes);
+  claimWrite(caller, key, result, () => plan);
+  return result;
+}
+
+/** `fields` lacks the condition, which a put and an entry of a batch write differently. */
+export function intentOfPut(caller: Caller, key: string, choices: PutChoices) {
   const { value = caller.drawDocument(key), expiry = {}, condition = UNCONDITIONAL } = choices;
-  const request = {
-    key,
-    value,
-    content_type: JSON_TYPE,
-    ...expiryFields(expiry),
-    ...condition.fields,
-  };
+  const fields = { key, value, content_type: JSON_TYPE, ...expiryFields(expiry) };
   const { conditions } = condition.fields;
-  const isPermanent = !request.lease && !request.ttl_seconds && !request.keep_ttl;
+  const isPermanent = !fields.lease && !fields.ttl_seconds && !fields.keep_ttl;
   const mayCreate =
     isPermanent && (!conditions || conditions.exists === false || conditions.version === 0);
   const needs = [mayCreate ? needOfPlainPut(caller, key) : writes(key)];
   const checks = conditions ? [] : absenceChecks(caller, needs);
   const answerCodes = [
     'CONDITION_FAILED',
-    ...(request.lease ? ['LEASE_NOT_FOUND'] : []),
+    ...(fields.lease ? ['LEASE_NOT_FOUND'] : []),
     ...(checks.length > 0 ? [KEY_EXISTS] : []),
   ];
-  const result = await caller.send('Put', request, needs, answerCodes);
   const compares = [...condition.compares, ...checks];
-  const plan = { compares, success: [putStep(key, value, expiry)] };
-  claimWrite(caller, key, result, () => plan);
-  return result;
+  return { fields, needs, answerCodes, plan: { compares, success: [putStep(key, value, expiry)] } };
 }
 
 export function putStep(key: string, value: string, expiry: Expiry = {}) {
@@ -136,9 +143,11 @@ export async function deleteKey(
   caller: Caller,
   key: string,
   { fields, compares } = UNCONDITIONAL,
+  more: Pick<RequestOf<'Delete'>, 'strict'> = {},
 ): Promise<void> {
   const answerCodes = ['CONDITION_FAILED', 'KEY_NOT_FOUND'];
-  const result = await caller.send('Delete', { key, ...fields }, [writes(key)], answerCodes);
+  const request = { key, ...fields, ...more };
+  const result = await caller.send('Delete', request, [writes(key)], answerCodes);
   claimDelete(caller, key, result, compares);
 }
 
@@ -166,28 +175,38 @@ export async function get(caller: Caller): Promise<void> {
 }
 
 export async function put(caller: Caller): Promise<void> {
-  const expiry = caller.dice.pick<Expiry>([{}, {}, 'keep', { ttlSeconds: 1 }, { ttlSeconds: 600 }]);
-  await putKey(caller, drawKey(caller), { expiry });
+  await putKey(caller, drawKey(caller), { expiry: drawExpiry(caller) });
 }
 
 export function remove(caller: Caller): Promise<void> {
-  return deleteKey(caller, drawKey(caller));
+  return deleteKey(
+    caller,
+    drawKey(caller),
+    UNCONDITIONAL,
+    caller.dice.oneIn(4) ? { strict: true } : {},
+  );
 }
 
 export async function compareAndSwap(caller: Caller): Promise<void> {
   const key = drawKey(caller);
   await getKey(caller, key);
   const condition = drawCondition(caller, key);
-  if (caller.dice.oneIn(4)) await deleteKey(caller, key, condition);
-  else await putKey(caller, key, { condition });
+  const put = () => putKey(caller, key, { condition });
+  await caller.dice.pick<() => Promise<unknown>>([
+    put,
+    put,
+    put,
+    () => deleteKey(caller, key, condition),
+    () => patchKey(caller, key, condition),
+    () => expireKey(caller, key, 600, condition),
+  ])();
 }
 
 export async function largeValue(caller: Caller): Promise<void> {
   const { dice } = caller;
   // A GraphQL request has at most 4 MiB, and a gRPC message has to fit the memory for requests.
   const isLimited =
-    caller.name.endsWith('graphql') ||
-    (caller.name.endsWith('grpc') && caller.scene.hasSmallMemory);
+    caller.usesGraphql || (caller.name.endsWith('grpc') && caller.scene.hasSmallMemory);
   const isHuge = dice.oneIn(12) && !isLimited;
   // A huge value gets its own key, so that not every listing and view has to read it.
   const key = isHuge ? `${SHARED_FOLDER}huge` : drawFile(caller);
@@ -198,21 +217,32 @@ export async function largeValue(caller: Caller): Promise<void> {
   if (isHuge) await deleteKey(caller, key);
 }
 
-export async function patch(caller: Caller): Promise<void> {
-  const key = drawKey(caller);
-  const members = { id: caller.nextId(), color: caller.dice.pick(COLORS) };
-  const patched = (value = '{}') =>
-    JSON.stringify({ ...(JSON.parse(value) as object), ...members });
-  const request = { key, patch: JSON.stringify(members) };
-  const result = await caller.send(
-    'Patch',
-    request,
-    [writes(key)],
-    ['KEY_NOT_FOUND', 'VALUE_TOO_LARGE'],
-  );
+export function patch(caller: Caller): Promise<void> {
+  return patchKey(caller, drawKey(caller));
+}
+
+export async function patchKey(
+  caller: Caller,
+  key: string,
+  { fields, compares } = UNCONDITIONAL,
+): Promise<void> {
+  const { dice } = caller;
+  const note = dice.pick([null, { a: 1 }, { a: null, b: [dice.below(10)] }]);
+  const members = { id: caller.nextId(), color: dice.pick(COLORS), note };
+  const patched = (value = '{}') => JSON.stringify(merged(JSON.parse(value), members));
+  const ttlSeconds = dice.oneIn(4) ? dice.pick([0, 600]) : undefined;
+  const request = {
+    key,
+    patch: JSON.stringify(members),
+    ...fields,
+    ...(ttlSeconds !== undefined && { ttl_seconds: ttlSeconds }),
+  };
+  const answerCodes = ['KEY_NOT_FOUND', 'CONDITION_FAILED', 'VALUE_TOO_LARGE'];
+  const result = await caller.send('Patch', request, [writes(key)], answerCodes);
+  const expiry = ttlSeconds === undefined ? 'keep' : { ttlSeconds };
   claimWrite(caller, key, result, (before) => ({
-    compares: [equals(key, 'exists', 1)],
-    success: [{ kind: 'put', key, value: patched(before.get(key)?.value), expiry: 'keep' }],
+    compares: [equals(key, 'exists', 1), ...compares],
+    success: [{ kind: 'put', key, value: patched(before.get(key)?.value), expiry }],
   }));
   if (result.call.code !== 'VALUE_TOO_LARGE') return;
   const mismatch = (state: State) => {
@@ -223,19 +253,35 @@ export async function patch(caller: Caller): Promise<void> {
   caller.observe(result.call, { mismatch });
 }
 
+/** A JSON merge patch (RFC 7396). */
+function merged(target: unknown, patch: unknown): unknown {
+  if (typeof patch !== 'object' || patch === null || Array.isArray(patch)) return patch;
+  const members = new Map(Object.entries(target ?? {}));
+  for (const [name, value] of Object.entries(patch)) {
+    if (value === null) members.delete(name);
+    else members.set(name, merged(members.get(name), value));
+  }
+  return Object.fromEntries(members);
+}
+
 export function setTtl(caller: Caller): Promise<void> {
   return expireKey(caller, drawKey(caller), caller.dice.pick([0, 1, 600]));
 }
 
-export async function expireKey(caller: Caller, key: string, ttlSeconds: number): Promise<void> {
+export async function expireKey(
+  caller: Caller,
+  key: string,
+  ttlSeconds: number,
+  { fields, compares } = UNCONDITIONAL,
+): Promise<void> {
   const result = await caller.send(
     'SetTtl',
-    { key, ttl_seconds: ttlSeconds },
+    { key, ttl_seconds: ttlSeconds, ...fields },
     [writes(key)],
-    ['KEY_NOT_FOUND'],
+    ['KEY_NOT_FOUND', 'CONDITION_FAILED'],
   );
   claimWrite(caller, key, result, (before) => ({
-    compares: [equals(key, 'exists', 1)],
+    compares: [equals(key, 'exists', 1), ...compares],
     success: [{ kind: 'put', key, value: before.get(key)?.value ?? '', expiry: { ttlSeconds } }],
   }));
 }
@@ -248,15 +294,25 @@ export function equals(
   return { key, target, relation: 'equal', operand };
 }
 
+/** The only condition that an entry of a batch can have. */
+export function hasVersion(key: string, version: number): Condition {
+  return { fields: { conditions: { version } }, compares: [equals(key, 'version', version)] };
+}
+
 function drawCondition({ dice, seen }: Caller, key: string): Condition {
   const { version = 0, modRevision = 0 } = seen.get(key) ?? {};
   const exists = modRevision > 0;
+  const other = Math.max(modRevision - dice.below(2), 1);
   const [conditions, compare] = dice.pick([
     [{ exists }, equals(key, 'exists', Number(exists))],
     [{ version }, equals(key, 'version', version)],
     [
       exists ? { mod_revision_in: [modRevision] } : { exists },
       equals(key, 'mod-revision', modRevision),
+    ],
+    [
+      { mod_revision_not_in: [other] },
+      { key, target: 'mod-revision', relation: 'not-equal', operand: other },
     ],
   ] as const);
   return { fields: { conditions }, compares: [compare] };

@@ -11,6 +11,7 @@ import { seenOf } from '../values.ts';
 import { wireEntryOf } from '../wires/client-methods.ts';
 import { drawKey } from './choices.ts';
 import { claimSnapshot, equals, putStep } from './single-keys.ts';
+import { commit } from './transactions.ts';
 
 interface Run {
   readonly seen: Map<string, Seen>;
@@ -50,6 +51,11 @@ async function transact(
   // The other keys are read at once: with the snapshot, or at its revision.
   const readsInSeries = caller.dice.pick([0, 1, readKeys.length]);
   const removable = writtenKeys.filter(() => caller.dice.oneIn(3));
+  const mayOvertake = readKeys.every((key) =>
+    caller.scene.rights.allows(caller.person, writes(key)),
+  );
+  const isOvertaken =
+    mayOvertake && readsInSeries > 0 && readKeys.length > 1 && caller.dice.oneIn(2);
   const runs: Run[] = [];
   const work = async (tx: Transaction) => {
     const { seen, steps }: Run = { seen: new Map(), steps: [] };
@@ -58,7 +64,10 @@ async function transact(
       const entry = await tx.get(key);
       seen.set(key, seenOf(entry && wireEntryOf(entry)));
     };
-    for (const key of readKeys.slice(0, readsInSeries)) await read(key);
+    for (const key of readKeys.slice(0, readsInSeries)) {
+      await read(key);
+      if (isOvertaken && runs.length === 1 && seen.size === 1) await overtake(caller, readKeys);
+    }
     await Promise.all(readKeys.slice(readsInSeries).map(read));
     for (const key of writtenKeys) {
       // The call does not say whether it has changed anything, so only a key that exists is deleted.
@@ -69,6 +78,8 @@ async function transact(
         const value = caller.drawDocument(key, DOCUMENT_BYTES);
         tx.put(key, JSON.parse(value));
         steps.push(putStep(key, value));
+        if ((await tx.get(key))?.text() !== value)
+          caller.report('once', 'a transaction did not read its own write');
       }
     }
   };
@@ -89,6 +100,16 @@ async function transact(
     { call, keys: writtenKeys, plan: () => ({ compares, success: last.steps }) },
     call.code === 'OK' ? { changed: true } : undefined,
   );
+}
+
+/** Changes all keys in one revision, so a later read of the present does not fit the first one. */
+function overtake(caller: Caller, keys: readonly string[]): Promise<void> {
+  const success = keys.map((key, i): Step =>
+    i > 0 && caller.dice.oneIn(4)
+      ? { kind: 'delete', key }
+      : { kind: 'put', key, value: caller.drawDocument(key, DOCUMENT_BYTES) },
+  );
+  return commit(caller, { success });
 }
 
 function drawDistinctKeys(caller: Caller, folder: string, max: number): string[] {

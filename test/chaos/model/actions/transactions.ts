@@ -1,19 +1,30 @@
 /** Transactions with comparisons, both branches, reads and additions. */
 import type { ReplyOf, RequestOf } from '@kvstore/client';
+import { Limits } from '@kvstore/contract';
 import type { Compare, ToldStep } from '@kvstore/testing';
 import type { Caller, Result } from '../callers/caller.ts';
 import type { Answer, Plan, Step } from '../history.ts';
-import { reads, writes } from '../people.ts';
-import { JSON_TYPE, seenOf } from '../values.ts';
-import { drawCounter, drawKey, expiryFields, numberedKeys, OLD_KEYS } from './choices.ts';
+import { reads, SHARED_FOLDER, writes } from '../people.ts';
+import { digestOf, JSON_TYPE, seenOf } from '../values.ts';
+import {
+  drawCounter,
+  drawExpiry,
+  drawKey,
+  expiryFields,
+  FILES,
+  numberedKeys,
+  OLD_KEYS,
+} from './choices.ts';
 import { absenceChecks, KEY_EXISTS, needOfPlainPut } from './creation.ts';
-import { COMPARISON_FAILED, hasFoundKey, putStep } from './single-keys.ts';
+import { COMPARISON_FAILED, equals, hasFoundKey, putKey, putStep } from './single-keys.ts';
 
 type Request = Required<RequestOf<'Transaction'>>;
 type Reply = ReplyOf<'Transaction'>;
 
 /** Amounts are large and random, so that a sum tells which additions were made. */
 const AMOUNT_MAX = 2 ** 32;
+/** Enough for a value file. A transaction has no room for the comparison of a large value. */
+const COMPARED_BYTES = 1_100;
 
 export function transaction(caller: Caller): Promise<void> {
   return commitDrawn(caller, ['get', 'get', 'put', 'put', 'delete', 'add']);
@@ -38,6 +49,62 @@ async function commitDrawn(caller: Caller, kinds: readonly Step['kind'][]): Prom
   const compares = dice.list(2, () => drawCompare(caller, drawKey(caller, drawFolder())));
   const failure = compares.length > 0 && dice.oneIn(2) ? drawBranch() : [];
   await commit(caller, { compares, success: drawBranch(), failure });
+}
+
+/** Writes a key, and replaces it if it is unchanged: by a comparison of its value, or by a condition of the operation. */
+export async function guardedTransaction(caller: Caller): Promise<void> {
+  const { dice, seen } = caller;
+  const key = drawKey(caller);
+  const [first, value] = [
+    caller.drawDocument(key, COMPARED_BYTES),
+    caller.drawDocument(key, COMPARED_BYTES),
+  ];
+  await putKey(caller, key, { value: first });
+  const operand = dice.oneIn(4) ? value : first;
+  const step = { kind: 'put', key, value } as const;
+  if (dice.oneIn(3)) {
+    const relation = dice.pick(['equal', 'not-equal'] as const);
+    const compares = [{ key, target: 'value', relation, operand } as const];
+    return commit(caller, { compares, success: [step], failure: [{ kind: 'get', key }] });
+  }
+  const { version = 0, modRevision = 0 } = seen.get(key) ?? {};
+  const exists = !dice.oneIn(4);
+  const [condition, compare] = dice.pick([
+    [{ if_version_match: version }, equals(key, 'version', version)],
+    [{ if_revision_match: modRevision }, equals(key, 'mod-revision', modRevision)],
+    [{ if_exists: exists }, equals(key, 'exists', Number(exists))],
+    [
+      { if_value_match: operand },
+      { key, target: 'value', relation: 'equal', operand: digestOf(operand) },
+    ],
+  ] as const);
+  const request = { operations: [{ ...operationOf(step), conditions: [condition] }] };
+  const result = await caller.send(
+    'Transaction',
+    request,
+    [reads(key), writes(key)],
+    ['CONDITION_FAILED'],
+  );
+  const plan = { compares: [compare], success: [putStep(key, value)] };
+  caller.claim(
+    { call: result.call, keys: [key], plan: () => plan },
+    result.call.code === 'CONDITION_FAILED' ? COMPARISON_FAILED : answerOf(plan, result),
+  );
+}
+
+/** Writes more than one command holds, so the store uploads a value first. */
+export async function largeTransaction(caller: Caller): Promise<void> {
+  const [key = '', other = ''] = caller.dice.shuffled(numberedKeys(`${SHARED_FOLDER}file/`, FILES));
+  const bytes = Limits.inlineBytesMax + caller.dice.pick([0, 1]);
+  const success: Step[] = [
+    { kind: 'put', key, value: caller.drawDocument(key, bytes) },
+    {
+      kind: 'put',
+      key: other,
+      value: caller.drawDocument(other, Limits.transactionBytesMax - bytes),
+    },
+  ];
+  await commit(caller, { success });
 }
 
 /** Reads more than the outcome of a transaction can carry. */
@@ -66,7 +133,7 @@ export async function incrementKey(caller: Caller, key: string): Promise<number 
   return result.reply?.results?.[0]?.number;
 }
 
-/** The puts of `draft` have whole values. */
+/** The puts and comparisons of `draft` have whole values. */
 export async function commit(caller: Caller, draft: Plan): Promise<void> {
   const { compares = [], success = [], failure = [] } = draft;
   const request = {
@@ -81,16 +148,17 @@ export async function commit(caller: Caller, draft: Plan): Promise<void> {
   };
   const needs = [...compares.map(({ key }) => reads(key)), ...[...success, ...failure].map(needOf)];
   const checks = absenceChecks(caller, needs);
-  const result = await caller.send(
-    'Transaction',
-    request,
-    needs,
-    checks.length > 0 ? [KEY_EXISTS] : [],
-  );
+  const answerCodes = [
+    ...(checks.length > 0 ? [KEY_EXISTS] : []),
+    ...(request.success.some(({ lease }) => lease) ? ['LEASE_NOT_FOUND'] : []),
+  ];
+  const result = await caller.send('Transaction', request, needs, answerCodes);
   const digested = (step: Step) =>
     step.kind === 'put' ? putStep(step.key, step.value, step.expiry) : step;
   const plan = {
-    compares: [...compares, ...checks],
+    compares: [...compares, ...checks].map((it) =>
+      it.target === 'value' ? { ...it, operand: digestOf(it.operand) } : it,
+    ),
     success: success.map(digested),
     failure: failure.map(digested),
   };
@@ -122,7 +190,10 @@ function drawStep(caller: Caller, kind: Step['kind'], folder: string): Step {
   if (kind === 'add')
     return { kind, key: drawCounter(caller, folder), by: dice.below(AMOUNT_MAX) + 1 };
   const key = drawKey(caller, folder);
-  return kind === 'put' ? { kind, key, value: caller.drawDocument(key) } : { kind, key };
+  if (kind !== 'put') return { kind, key };
+  const expiry = dice.oneIn(3) ? drawExpiry(caller) : {};
+  const isPermanent = expiry !== 'keep' && expiry.ttlSeconds === undefined;
+  return { kind, key, value: caller.drawDocument(key), ...(!isPermanent && { expiry }) };
 }
 
 function drawCompare({ dice, seen }: Caller, key: string): Compare {
@@ -134,12 +205,23 @@ function drawCompare({ dice, seen }: Caller, key: string): Compare {
     ['create-revision', createRevision],
     ['exists', 1],
   ] as const);
+  if (target !== 'exists' && dice.oneIn(4))
+    return {
+      key,
+      target,
+      operand: operand + dice.below(2),
+      relation: dice.pick(['less', 'greater']),
+    };
   return { key, target, operand, relation: dice.oneIn(3) ? 'not-equal' : 'equal' };
 }
 
 function compareOf({ key, target, relation, operand }: Compare): Request['compare'][number] {
   const named = { target: target.replace('-', '_'), op: relation.replace('-', '_') };
-  return { key, number: operand, ...named } as Request['compare'][number];
+  return {
+    key,
+    [target === 'value' ? 'value' : 'number']: operand,
+    ...named,
+  } as Request['compare'][number];
 }
 
 function operationOf({ kind, expiry = {}, ...fields }: Step): Request['success'][number] {

@@ -7,8 +7,11 @@ import { wireEntryOf } from '../wires/client-methods.ts';
 import { drawKey } from './choices.ts';
 import { claimWrite, equals, putStep } from './single-keys.ts';
 
-export async function update(caller: Caller): Promise<void> {
-  const key = drawKey(caller);
+export function update(caller: Caller): Promise<void> {
+  return updateKey(caller, drawKey(caller));
+}
+
+export async function updateKey(caller: Caller, key: string): Promise<void> {
   let last: Plan = {};
   const { call, reply } = await caller.use(
     { name: 'update', request: { key }, needs: [writes(key)] },

@@ -5,6 +5,7 @@ import { satisfies } from 'semver';
 import type { Focus } from '../actions/focus.ts';
 import type { Answer, Call, Claim, History, Violation } from '../history.ts';
 import { type Need, type Person, READER, type Rights, SHARED_FOLDER } from '../people.ts';
+import { fieldPathsOf } from '../reach/request-fields.ts';
 import { drawDocument } from '../values.ts';
 import { ClientWire } from '../wires/client-wire.ts';
 import { CallError, isUnknown, type Wire } from '../wires/wire.ts';
@@ -70,6 +71,10 @@ export class Caller {
     return this.wire instanceof ClientWire ? this.wire.kv : undefined;
   }
 
+  get usesGraphql(): boolean {
+    return this.name.endsWith('graphql');
+  }
+
   get home(): string {
     return this.person === READER ? SHARED_FOLDER : this.scene.rights.folderOf(this.person);
   }
@@ -123,9 +128,11 @@ export class Caller {
     needs: readonly Need[],
     answerCodes: readonly string[] = [],
   ): Promise<Result<ReplyOf<Name>>> {
-    return this.#record({ name, request, needs, answerCodes }, () =>
-      this.wire.call(name, request, this.#timeoutMs),
-    );
+    return this.#record({ name, request, needs, answerCodes }, async () => {
+      const reply = await this.wire.call(name, request, this.#timeoutMs);
+      for (const path of fieldPathsOf(name, request)) this.scene.history.usedFields.add(path);
+      return reply;
+    });
   }
 
   /** Calls a method that only the client has. */

@@ -5,10 +5,11 @@
 import { Dice } from '@kvstore/testing';
 import { READING_ACTIONS } from '../actions/catalogue.ts';
 import { denseActionsOf } from '../actions/dense-actions.ts';
-import { type Focus, type Group, prefixOf } from '../actions/focus.ts';
+import { type Focus, type Group, keysOf, prefixOf } from '../actions/focus.ts';
 import type { WatchQuery } from '../history.ts';
 import { INBOX_FOLDER, SHARED_FOLDER } from '../people.ts';
 import { hasFailed } from '../rules/progress.ts';
+import { drawColorBounds, drawKeyBounds } from '../selections.ts';
 import type { Administrator } from '../store/administrator.ts';
 import { COLORS, CREATION_INDEX } from '../values.ts';
 import { CALM_TIMEOUT_MS } from '../wires/client-wire.ts';
@@ -22,6 +23,7 @@ const ROUNDS_MIN = 16;
 /** A caller keeps its watches for a round. */
 const ACTIONS_PER_ROUND = 25;
 const WATCHES_PER_ROUND = 2;
+const PROGRESS_MS = 100;
 
 export async function workDensely(
   callers: readonly Caller[],
@@ -83,16 +85,23 @@ function drawFocus({ home, scene }: Caller, dice: Dice): Focus {
 
 function drawQuery(caller: Caller, focus: Focus, dice: Dice): WatchQuery {
   const prefix = prefixOf(focus);
-  const order = focus.folder === INBOX_FOLDER ? 'key' : dice.pick(['key', 'color', 'creation']);
+  const unindexed = ['key', 'key', 'range', 'one key'] as const;
+  const indexed = ['color', 'color', 'colors', 'creation', 'creation'] as const;
+  const kind = dice.pick(focus.folder === INBOX_FOLDER ? unindexed : [...unindexed, ...indexed]);
   const window = { limit: dice.pick([1, 2, 5]), reverse: dice.oneIn(2) };
   return {
     prefix,
-    color: order === 'color' ? dice.pick(COLORS) : undefined,
-    isByCreation: order === 'creation' && prefix.startsWith(CREATION_INDEX.prefix),
-    window: dice.oneIn(3) ? undefined : window,
+    ...(kind === 'range' && { part: drawKeyBounds(dice, prefix) }),
+    ...(kind === 'one key' && { part: { key: dice.pick(keysOf(focus)) } }),
+    color: kind === 'color' ? dice.pick(COLORS) : undefined,
+    colors: kind === 'colors' ? drawColorBounds(dice) : undefined,
+    isByCreation: kind === 'creation' && prefix.startsWith(CREATION_INDEX.prefix),
+    window: kind === 'one key' || dice.oneIn(3) ? undefined : window,
     previous: dice.oneIn(2),
     fromRevision: dice.oneIn(3) ? undefined : caller.drawRecentRevision(dice),
     mayStartOver: dice.oneIn(2),
     mayGrow: dice.oneIn(2),
+    isBatched: dice.oneIn(3),
+    progressMs: dice.oneIn(2) ? PROGRESS_MS : undefined,
   };
 }

@@ -145,8 +145,7 @@ export class GuestPhase {
       window: dice.oneIn(3) ? { limit: 2, reverse: dice.oneIn(2) } : undefined,
       previous: dice.oneIn(2),
       fromRevision,
-      // The client's watch does not say where a new snapshot begins.
-      mayStartOver: caller.client === undefined && !dice.oneIn(3),
+      mayStartOver: !dice.oneIn(3),
     };
     this.#watchers.push(new Watcher(caller, query));
   }

@@ -111,6 +111,7 @@ async function handle(
   phase: Phase,
   { id, data, attempt, complete }: Job<ModelJob>,
 ): Promise<void> {
+  if (data.fate === 'returns') return void (await kv.put(data.effect, 1));
   const fate = attempt === 1 ? data.fate : 'succeeds';
   if (fate === 'throws') throw new Error('the first attempt fails');
   if (fate === 'loses its worker') {

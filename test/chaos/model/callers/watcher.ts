@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { WatchedEvent, WatchMessage, WatchQuery } from '../history.ts';
 import { reads } from '../people.ts';
+import { fieldPathsOf } from '../reach/request-fields.ts';
 import { CREATION_INDEX, indexOf, seenOf } from '../values.ts';
 import { ClientWire, type ViewReply } from '../wires/client-wire.ts';
 import { CallError, NO_ANSWER, type WatchRequest, type WireEvent } from '../wires/wire.ts';
@@ -20,9 +21,9 @@ export class Watcher {
     this.caller = caller;
     this.query = query;
     const { name, person, scene } = caller;
-    const isLiveQuery = query.color !== undefined || query.isByCreation || query.window;
-    const isListed =
-      caller.client !== undefined && query.fromRevision === undefined && !isLiveQuery;
+    const { color, colors, isByCreation, window, part = {}, fromRevision } = query;
+    const isSentByStore = color !== undefined || colors || isByCreation || window || 'key' in part;
+    const isListed = caller.client !== undefined && fromRevision === undefined && !isSentByStore;
     scene.history.watches.push({ caller: name, person, query, messages: this.#messages, isListed });
     this.#running = this.#run();
   }
@@ -60,41 +61,39 @@ export class Watcher {
   }
 
   async #follow(signal: AbortSignal): Promise<void> {
-    let pages: WatchedEvent[] = [];
-    const { wire } = this.caller;
-    // The client's watch does not say where a snapshot begins.
-    const isView = wire instanceof ClientWire && this.query.fromRevision === undefined;
-    const replies: AsyncIterable<ViewReply> = isView
-      ? wire.view(this.#request(), signal, this.query.mayGrow === true)
-      : wire.watch(this.#request(), signal);
-    for await (const { revision, snapshot, events = [], hasGrown } of replies) {
+    const { wire, scene } = this.caller;
+    const { fromRevision, isBatched, mayGrow = false, previous } = this.query;
+    const request = this.#request();
+    const isView = wire instanceof ClientWire && fromRevision === undefined && !isBatched;
+    const replies = isView ? wire.view(request, signal, mayGrow) : wire.watch(request, signal);
+    for await (const { revision, snapshot, events = [], hasGrown } of wholeReplies(replies)) {
+      if (this.#messages.length === 0)
+        for (const path of fieldPathsOf('Watch', request)) scene.history.usedFields.add(path);
       const isSnapshot = snapshot !== undefined;
-      const page = events.map((event) => watchedEventOf(event, this.query.previous && !isSnapshot));
-      pages = isSnapshot && !snapshot.first ? [...pages, ...page] : page;
-      // Messages have the revision 0 until a snapshot is complete.
-      if (revision > 0)
-        this.#messages.push({
-          time: performance.now(),
-          revision,
-          isSnapshot,
-          events: pages,
-          hasGrown,
-        });
+      this.#messages.push({
+        time: performance.now(),
+        revision,
+        isSnapshot,
+        events: events.map((event) => watchedEventOf(event, previous && !isSnapshot)),
+        hasGrown,
+      });
     }
   }
 
   #request(): WatchRequest {
-    const { prefix, previous, color, isByCreation, window, fromRevision, mayStartOver } =
-      this.query;
+    const { prefix, part, previous, color, colors, isByCreation, window } = this.query;
+    const { fromRevision, mayStartOver, progressMs } = this.query;
     const { revision } = this;
     return {
-      prefix,
+      ...(part ?? { prefix }),
       previous,
       ...window,
       current: fromRevision === undefined || mayStartOver === true,
       ...(revision !== undefined && { from_revision: revision }),
       ...(color !== undefined && { index: indexOf(prefix)!, eq: [color] }),
+      ...(colors && { index: indexOf(prefix)!, ...colors }),
       ...(isByCreation && { index: CREATION_INDEX.name }),
+      ...(progressMs !== undefined && { progress_ms: progressMs }),
     };
   }
 
@@ -117,6 +116,16 @@ export class Watcher {
     if (client === undefined || !wasOpen || code === 'PERMISSION_DENIED') return;
     const reason = `an open watch of the client gave up with ${code}`;
     scene.history.violations.push({ rule: 'progress', reason, calls: [call] });
+  }
+}
+
+/** Joins the pages of each snapshot. Until it is complete, they and the progress messages between them have the revision 0. */
+export async function* wholeReplies(replies: AsyncIterable<ViewReply>): AsyncGenerator<ViewReply> {
+  let pages: readonly WireEvent[] = [];
+  for await (const reply of replies) {
+    const { revision, snapshot, events = [] } = reply;
+    if (snapshot !== undefined) pages = snapshot.first ? events : [...pages, ...events];
+    if (revision > 0) yield snapshot === undefined ? reply : { ...reply, events: pages };
   }
 }
 

@@ -1,7 +1,7 @@
 /** Lets the callers of a seed work. Phases end by counts and conditions, so a slow machine does the same work. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Dice, eventually } from '@kvstore/testing';
-import { type Action, actionsOf } from '../actions/catalogue.ts';
+import { type Action, actionsOf, CALM_ACTIONS } from '../actions/catalogue.ts';
 import { getKey, putKey } from '../actions/single-keys.ts';
 import { bounded } from '../bounded.ts';
 import type { WatchQuery } from '../history.ts';
@@ -38,7 +38,9 @@ export class Workload {
     this.jobWorkers = new JobWorkers(callers, 'faulty');
     this.#callers = callers;
     this.#dice = dice;
-    this.#actions = new Map(callers.map((caller) => [caller, dice.shuffled(actionsOf(caller))]));
+    const deckOf = (caller: Caller) =>
+      dice.shuffled(actionsOf(caller).filter((action) => !CALM_ACTIONS.has(action)));
+    this.#actions = new Map(callers.map((caller) => [caller, deckOf(caller)]));
     this.#watchers = callers.flatMap((caller) => {
       caller.beginAction(dice.below(SEED_END));
       const { base } = caller.scene;

@@ -226,4 +226,65 @@ export const MUTANTS: readonly ProductMutant[] = [
       },
     ],
   },
+  {
+    id: 'lost-running-job',
+    title: '`queue.get` does not find a job that a worker has claimed',
+    breaks: ['once'],
+    edits: [
+      {
+        file: `${CLIENT}/coordination/queue/jobs.ts`,
+        find: 'tx.getJob(queue, id)',
+        replace: "tx.getJob(queue, id).then((job) => (job?.state === 'running' ? undefined : job))",
+      },
+    ],
+  },
+  {
+    id: 'present-total',
+    title: 'the `totalCount` beside a page counts the present',
+    breaks: ['once'],
+    edits: [
+      {
+        file: 'apps/gateway/src/graphql/graphql-context.ts',
+        find: '...pagePoint,',
+        replace: '',
+      },
+    ],
+  },
+  {
+    id: 'patch-drops-lease',
+    title: 'a patch takes a key off its lease',
+    breaks: ['once'],
+    edits: [
+      {
+        file: `${MACHINE}/commands/patch.ts`,
+        find: 'contentType, tags, ttlMs };',
+        replace:
+          "contentType, tags, ttlMs: oldRecord.lease && ttlMs === 'keep' ? undefined : ttlMs };",
+      },
+    ],
+  },
+  {
+    id: 'later-reads',
+    title: 'the later reads of `transact` see the present, if they share a request',
+    breaks: ['once'],
+    edits: [
+      {
+        file: `${CLIENT}/coordination/snapshot.ts`,
+        find: "'BatchGet', { keys, revision }",
+        replace: "'BatchGet', { keys }",
+      },
+    ],
+  },
+  {
+    id: 'forgotten-return',
+    title: 'a job whose handler returns is not remembered as done',
+    breaks: ['once'],
+    edits: [
+      {
+        file: `${CLIENT}/coordination/queue/running-jobs.ts`,
+        find: 'hasCompleted ? undefined : done',
+        replace: 'hasCompleted ? undefined : { ...done, writes: [] }',
+      },
+    ],
+  },
 ];

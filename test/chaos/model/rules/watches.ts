@@ -4,10 +4,13 @@
  * the first entries of that result, and none that it has shown is pushed out.
  */
 import type { RecordedWatch, Violation, WatchedEvent, WatchQuery } from '../history.ts';
+import { byColor, hasColorWithin, isWithin } from '../selections.ts';
 import { byCreation, documentOf } from '../values.ts';
 import type { ChangeLog } from './change-log.ts';
 import type { Change, StoredEntry } from './change.ts';
 import { difference } from './difference.ts';
+
+type Selection = Pick<WatchQuery, 'prefix' | 'part' | 'color' | 'colors'>;
 
 const NO_ENTRY = { modRevision: 0 };
 const PAGED_ENTRIES_MAX = 5_000;
@@ -101,6 +104,7 @@ function resultOf(log: ChangeLog, query: WatchQuery, revision: number, timeMs = 
     .list(query.prefix)
     .filter((entry) => matches(query, entry));
   if (query.isByCreation) entries.sort(byCreation);
+  if (query.colors) entries.sort(byColor);
   return (reverse ? entries.toReversed() : entries).slice(0, limit);
 }
 
@@ -130,7 +134,7 @@ function snapshotOf(
 
 export function eventOf(
   log: ChangeLog,
-  query: Pick<WatchQuery, 'prefix' | 'color'>,
+  query: Selection,
   { revision, type, key, entry }: Change,
 ): WatchedEvent | undefined {
   if (!key.startsWith(query.prefix)) return undefined;
@@ -146,6 +150,8 @@ export function eventOf(
   };
 }
 
-function matches({ color }: Pick<WatchQuery, 'color'>, { value }: StoredEntry): boolean {
-  return color === undefined || documentOf(value)?.color === color;
+function matches({ part, color, colors }: Selection, entry: StoredEntry): boolean {
+  if (part) return 'key' in part ? entry.key === part.key : isWithin(entry.key, part);
+  if (colors) return hasColorWithin(entry, colors);
+  return color === undefined || documentOf(entry.value)?.color === color;
 }

@@ -3,6 +3,7 @@ import {
   type CallOptions,
   type Entry,
   indexRange,
+  type KeyRange,
   type KvClient,
   type OperationName,
   type Page,
@@ -25,7 +26,30 @@ type Methods = {
 /** Larger values are written as streams. */
 const STREAMED_LENGTH = 500_000;
 
-export const CLIENT_METHODS: Methods = {
+/** The fields for which the method of an operation has no option. */
+const FIELDS_WITHOUT_OPTION: {
+  readonly [Name in OperationName]?: readonly (keyof RequestOf<Name>)[];
+} = {
+  Aggregate: ['consistency'],
+  History: ['consistency', 'cursor'],
+  List: ['delimiter', 'every'],
+  Patch: ['ttl_seconds'],
+  SetTtl: ['conditions'],
+  Usage: ['consistency'],
+};
+
+/** Undefined if no method can express the request. The methods use the default namespace. */
+export function methodFor<Name extends OperationName>(
+  name: Name,
+  request: RequestOf<Name>,
+): Methods[Name] | undefined {
+  const { conditions } = request as RequestOf<'Put'>;
+  if (conditions?.mod_revision_not_in && name !== 'Delete') return undefined;
+  const lacking = ['namespace', ...(FIELDS_WITHOUT_OPTION[name] ?? [])];
+  return lacking.some((field) => field in request) ? undefined : CLIENT_METHODS[name];
+}
+
+const CLIENT_METHODS: Methods = {
   async Get(kv, request, options) {
     return wireEntryOf(found(await kv.get(request.key ?? '', readOptionsOf(request, options))));
   },
@@ -34,34 +58,39 @@ export const CLIENT_METHODS: Methods = {
       ...options,
       ...conditionsOf(conditions),
       ...expiryOf(expiry),
-      ...(expiry.keep_ttl && { ttl: 'keep' as const }),
     };
     if (value.length < STREAMED_LENGTH) return kv.put(key, JSON.parse(value), all);
     return kv.putStream(key, new Blob([value], { type: JSON_TYPE }), all);
   },
-  async Delete(kv, { key = '', conditions }, options) {
-    return { existed: await kv.delete(key, { ...options, ...conditionsOf(conditions) }) };
+  async Delete(kv, request, options) {
+    const { key = '', conditions, strict } = request;
+    if (!strict && !conditions?.mod_revision_not_in)
+      return { existed: await kv.delete(key, { ...options, ...conditionsOf(conditions) }) };
+    // As in REST, only a strict delete says whether the key existed.
+    return { ...(await kv.call('Delete', { ...request, strict: true }, options)), existed: true };
   },
-  Patch: (kv, { key = '', patch }, options) => kv.patch(key, JSON.parse(patch), options),
+  Patch: (kv, { key = '', patch, conditions }, options) =>
+    kv.patch(key, JSON.parse(patch), { ...options, ...conditionsOf(conditions) }),
   async SetTtl(kv, { key = '', ttl_seconds: ttl }, options) {
     found(await kv.expire(key, ttl || null, options));
     return {};
   },
-  async DeleteRange(kv, { prefix = '' }, options) {
-    return { deleted: await kv.deleteRange(prefix, options) };
+  async DeleteRange(kv, request, options) {
+    return { deleted: await kv.deleteRange(rangeOf(request), options) };
   },
   async List(kv, request, options) {
-    const { prefix = '', limit = 100, cursor, reverse = false } = request;
+    const { limit = 100, cursor, reverse = false } = request;
+    const range = rangeOf(request);
     const read = readOptionsOf(request, options);
-    if (request.count_only) return { count: await kv.count(prefix, read) };
+    if (request.count_only) return { count: await kv.count(range, read) };
     const paging = { ...read, limit, cursor, reverse };
-    if (request.keys_only) return pageOf(await kv.keysPage(prefix, paging), (key) => ({ key }));
-    return pageOf(await kv.listPage(prefix, paging), wireEntryOf);
+    if (request.keys_only) return pageOf(await kv.keysPage(range, paging), (key) => ({ key }));
+    return pageOf(await kv.listPage(range, paging), wireEntryOf);
   },
   async IndexQuery(kv, request, options) {
-    const { name, prefix = '', eq = [], limit = 100, cursor, reverse = false } = request;
+    const { name, prefix = '', eq = [], from, to, limit = 100, cursor, reverse = false } = request;
     const read = { ...readOptionsOf(request, options), prefix };
-    const match = eq.length === 0 ? indexRange() : eq;
+    const match = eq.length === 0 ? indexRange({ ...(from && { from }), ...(to && { to }) }) : eq;
     if (request.count_only) return { count: await kv.countMatches(name, match, read) };
     return pageOf(await kv.findPage(name, match, { ...read, limit, cursor, reverse }), wireEntryOf);
   },
@@ -73,21 +102,21 @@ export const CLIENT_METHODS: Methods = {
     }
     return { entries };
   },
-  async Usage(kv, { prefix }, options) {
-    const { keys, bytes, revision } = await kv.usage(prefix, options);
-    return { keys, bytes, revision };
+  async Usage(kv, request, options) {
+    const { prefix, delimiter = '', limit = 0 } = request;
+    return kv.usage(prefix, { ...readOptionsOf(request, options), delimiter, limit });
   },
-  async Aggregate(kv, { prefix = '', field = '', revision: at }, options) {
-    const read = { ...options, field, ...(at && { revision: at }) };
-    const { count, sum = 0, revision } = await kv.aggregate(prefix, read);
-    return { count, sum, revision };
+  async Aggregate(kv, request, options) {
+    const { prefix = '', field = '', group_by: groupBy = '' } = request;
+    const read = { ...readOptionsOf(request, options), field, groupBy };
+    const { groups, skipped: _, ...totals } = await kv.aggregate(prefix, read);
+    return { ...totals, groups: groups.map((it) => ({ ...it, group: JSON.stringify(it.group) })) };
   },
-  async Traverse(kv, { index, start = [], follow, prefix = '' }, options) {
-    const {
-      nodes,
-      revision,
-      truncatedBy = '',
-    } = await kv.traverse(index, start, { ...options, follow, prefix });
+  async Traverse(kv, request, options) {
+    const { index, start = [], follow, prefix = '', depth, limit } = request;
+    const bounds = { ...(depth && { depth }), ...(limit && { limit }) };
+    const read = { ...readOptionsOf(request, options), ...bounds, follow, prefix };
+    const { nodes, revision, truncatedBy = '' } = await kv.traverse(index, start, read);
     return {
       nodes: nodes.map(({ id, depth }) => ({ id: String(id), depth })),
       revision,
@@ -96,6 +125,7 @@ export const CLIENT_METHODS: Methods = {
   },
   async Transaction(kv, request, options) {
     const { operations: [only] = [], compare = [], failure = [] } = request;
+    if (only?.conditions) return kv.call('Transaction', request, options);
     if (only?.type === 'add') {
       const number = await kv.increment(only.key ?? '', only.by, options);
       return { succeeded: true, results: [{ number }] };
@@ -154,8 +184,16 @@ function pageOf<Item>(
   return { entries: items.map(convert), revision, ...(nextCursor && { next_cursor: nextCursor }) };
 }
 
-function expiryOf({ ttl_seconds: ttl, lease }: Pick<RequestOf<'Put'>, 'ttl_seconds' | 'lease'>) {
-  return { ...(ttl && { ttl }), ...(lease && { lease }) };
+export function rangeOf({ prefix = '', start, end }: RequestOf<'DeleteRange'>): KeyRange {
+  return start || end ? { prefix, ...(start && { start }), ...(end && { end }) } : prefix;
+}
+
+function expiryOf({
+  ttl_seconds: ttl,
+  keep_ttl: keeps,
+  lease,
+}: Pick<RequestOf<'Put'>, 'ttl_seconds' | 'keep_ttl' | 'lease'>) {
+  return { ...(ttl && { ttl }), ...(keeps && { ttl: 'keep' as const }), ...(lease && { lease }) };
 }
 
 function conditionsOf(conditions: RequestOf<'Put'>['conditions'] = {}): WriteConditions {
@@ -165,7 +203,7 @@ function conditionsOf(conditions: RequestOf<'Put'>['conditions'] = {}): WriteCon
   return revision === undefined ? {} : { ifRevision: revision };
 }
 
-function readOptionsOf(request: RequestOf<'Get'>, options: CallOptions): ReadOptions {
+export function readOptionsOf(request: RequestOf<'Get'>, options: CallOptions): ReadOptions {
   const { consistency, min_revision: minRevision, revision } = request;
   return {
     ...options,

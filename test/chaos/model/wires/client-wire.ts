@@ -9,9 +9,10 @@ import {
   type RequestOf,
   type PagedView,
   type ViewSnapshot,
+  type WatchedKeys,
   type WatchEvent,
 } from '@kvstore/client';
-import { CLIENT_METHODS, wireEntryOf } from './client-methods.ts';
+import { methodFor, rangeOf, wireEntryOf } from './client-methods.ts';
 import {
   CallError,
   type WatchReply,
@@ -41,8 +42,7 @@ export class ClientWire implements Wire {
   }
 
   call<Name extends OperationName>(name: Name, request: RequestOf<Name>, timeoutMs: number) {
-    // The methods use the default namespace.
-    const method = 'namespace' in request ? undefined : CLIENT_METHODS[name];
+    const method = methodFor(name, request);
     return this.use(timeoutMs, (kv, options) =>
       method ? method(kv, request, options) : kv.call(name, request, options),
     );
@@ -76,10 +76,10 @@ export class ClientWire implements Wire {
 
   /** Reads `batches()`, and now and then continues with a new watch from the revision of a batch. */
   async *#changes(request: WatchRequest, signal: AbortSignal) {
-    const { prefix, previous, current, from_revision: start = 0 } = request;
+    const { previous, current, from_revision: start = 0 } = request;
     const options = { ...liveQueryOf(request), previous, current, signal };
     const open = (fromRevision: number) =>
-      this.#asPerson(() => this.kv.watch(prefix, { ...options, fromRevision }));
+      this.#asPerson(() => this.kv.watch(watchedKeysOf(request), { ...options, fromRevision }));
     let watch = open(start);
     let batches = watch.batches();
     for (let count = 1; ; count++) {
@@ -88,7 +88,9 @@ export class ClientWire implements Wire {
       const { revision, events, reset } = value;
       if (!reset && events.some((event) => event.revision !== revision))
         throw new Error(`the batch of revision ${revision} has events of another one`);
-      yield { revision, events: events.map(wireEventOf) };
+      // A reset drops all keys, so its removals change nothing.
+      const kept = reset ? events.filter(({ type }) => type === 'put') : events;
+      yield { revision, events: kept.map(wireEventOf), ...(reset && { snapshot: WHOLE }) };
       if (count % BATCHES_PER_WATCH !== 0) continue;
       const successor = open(revision);
       // A new watch may be refused where an open one goes on, as at the limit of watches.
@@ -105,7 +107,7 @@ export class ClientWire implements Wire {
       [ViewSnapshot<Entry>, boolean?]
     >;
     const unsubscribe = this.#asPerson(() => {
-      const view = this.kv.view(request.prefix, liveQueryOf(request));
+      const view = this.kv.view(watchedKeysOf(request), liveQueryOf(request));
       if (mayGrow && request.limit !== undefined)
         return subscribeGrowing(view.paged(), (...state) => emitter.emit('snapshot', ...state));
       view.retry();
@@ -142,10 +144,16 @@ function subscribeGrowing(
   });
 }
 
-function liveQueryOf({ index, eq, limit, reverse = false }: WatchRequest) {
+function watchedKeysOf(request: WatchRequest): WatchedKeys {
+  return request.key === undefined ? rangeOf(request) : { key: request.key };
+}
+
+function liveQueryOf({ index, eq, from, to, limit, reverse = false }: WatchRequest) {
   return {
     ...(index !== undefined && { index }),
     ...(eq !== undefined && { eq }),
+    ...(from !== undefined && { from }),
+    ...(to !== undefined && { to }),
     ...(limit !== undefined && { limit, reverse }),
   };
 }

@@ -12,6 +12,7 @@ export interface GraphqlField {
 const ENTRY = 'key value: text omittedBytes version createRevision modRevision';
 const WRITTEN = 'version revision createRevision';
 const PAGE = 'revision pageInfo { hasNextPage endCursor }';
+const FIGURES = 'count sum min max';
 const ERROR = 'error { code detail }';
 
 export const WATCH_FIELD: GraphqlField = {
@@ -26,7 +27,11 @@ export const GRAPHQL_FIELDS: Partial<Record<OperationName, GraphqlField>> = {
   SetTtl: { name: 'setTtl', selection: WRITTEN },
   Delete: { name: 'delete', selection: 'existed revision' },
   DeleteRange: { name: 'deleteRange', selection: 'deleted revision steps' },
-  List: { name: 'keys', selection: listing, reply: page },
+  List: {
+    name: 'keys',
+    selection: (request) => listing(request) + (request['count_only'] ? '' : ' prefixes'),
+    reply: page,
+  },
   IndexQuery: { name: 'index', selection: listing, reply: page },
   History: {
     name: 'history',
@@ -38,8 +43,14 @@ export const GRAPHQL_FIELDS: Partial<Record<OperationName, GraphqlField>> = {
     selection: 'name keys bytes',
     reply: (namespaces: unknown) => ({ namespaces }),
   },
-  Usage: { name: 'usage', selection: 'keys bytes revision' },
-  Aggregate: { name: 'aggregate', selection: 'count sum revision' },
+  Usage: {
+    name: 'usage',
+    selection: 'keys bytes groups { name folder keys bytes } revision nextCursor',
+  },
+  Aggregate: {
+    name: 'aggregate',
+    selection: `${FIGURES} groups { group ${FIGURES} } revision nextCursor`,
+  },
   Traverse: { name: 'traverse', selection: 'nodes { id: name depth } revision truncatedBy' },
   BatchGet: { name: 'batchGet', selection: ENTRY, reply: entries },
   BatchPut: {
@@ -60,13 +71,18 @@ export const GRAPHQL_FIELDS: Partial<Record<OperationName, GraphqlField>> = {
   LockGet: { name: 'lock', selection: 'value: text revision lease' },
   LockRelease: { name: 'lockRelease', selection: 'existed revision' },
   SeriesAppend: { name: 'seriesAppend', selection: 'revision' },
-  SeriesGet: { name: 'series', selection: 'samples { timeMs value }' },
+  SeriesGet: { name: 'series', selection: 'samples { timeMs value } nextCursor' },
   SeriesDelete: { name: 'seriesDelete', selection: 'deleted' },
 };
 
-function listing({ count_only: countOnly, keys_only: keysOnly }: Fields): string {
+function listing({
+  count_only: countOnly,
+  keys_only: keysOnly,
+  with_total: withTotal,
+}: Fields): string {
   if (countOnly) return 'revision count: totalCount';
-  return `${PAGE} entries: nodes { ${keysOnly ? 'key version modRevision' : ENTRY} }`;
+  const entries = `entries: nodes { ${keysOnly ? 'key version modRevision' : ENTRY} }`;
+  return `${PAGE} ${entries} ${withTotal ? 'count: totalCount' : ''}`;
 }
 
 function found(entry: Fields | null): Fields {

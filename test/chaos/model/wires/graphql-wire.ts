@@ -17,7 +17,16 @@ import {
 } from './wire.ts';
 
 const schema = buildSchema(readFileSync(join(root, 'schema.graphql'), 'utf8'));
-const ARGUMENT_NAMES: Readonly<Record<string, string>> = { limit: 'first', cursor: 'after' };
+const ARGUMENT_NAMES: Readonly<Record<string, string>> = {
+  limit: 'first',
+  cursor: 'after',
+  if_exists: 'exists',
+  if_revision_match: 'modRevision',
+  if_value_match: 'text',
+  if_version_match: 'version',
+};
+/** The first three choose the selection. A subscription has no interval for its progress messages. */
+const NO_ARGUMENTS = ['count_only', 'keys_only', 'with_total', 'progress_ms'];
 
 export class GraphqlWire implements Wire {
   readonly #http: Http;
@@ -50,11 +59,11 @@ export class GraphqlWire implements Wire {
 function requestOf({ name, selection }: GraphqlField, request: Fields): HttpRequest {
   const fieldOf = (kind: OperationTypeNode) => schema.getRootType(kind)?.getFields()[name];
   const kind = Object.values(OperationTypeNode).find(fieldOf)!;
-  const { count_only: _countOnly, keys_only: _keysOnly, ...fields } = request;
-  const input = mapMembers(fields, (member, value) =>
-    kind === OperationTypeNode.SUBSCRIPTION && member === 'limit'
-      ? [member, value]
-      : toArgument(member, value),
+  const fields = Object.entries(request).filter(([member]) => !NO_ARGUMENTS.includes(member));
+  const keepsName = (member: string) =>
+    member in ARGUMENT_NAMES && fieldOf(kind)?.args.some((it) => it.name === member);
+  const input = mapMembers(Object.fromEntries(fields), (member, value) =>
+    keepsName(member) ? [member, value] : toArgument(member, value),
   ) as Fields;
   const variables = kind === OperationTypeNode.MUTATION ? { input } : input;
   const given = Object.keys(variables);
@@ -74,6 +83,8 @@ function toArgument(name: string, value: unknown): [string, unknown] {
     if (name === 'patch') return [name, JSON.parse(value)];
     if (ENUM_FIELDS.has(name)) return [name, value.toUpperCase()];
   }
+  // An operation of a transaction has one set of conditions, and not a list.
+  if (name === 'conditions' && Array.isArray(value)) return [name, value[0]];
   const camelCase = name.replaceAll(/_(.)/g, (_all, letter: string) => letter.toUpperCase());
   return [ARGUMENT_NAMES[name] ?? camelCase, value];
 }

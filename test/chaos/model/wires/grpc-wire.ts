@@ -99,7 +99,7 @@ function toMessage(request: object): object {
   return mapMembers(request, (name, value) => {
     if (typeof value !== 'string') return [name, value];
     if (ENUM_FIELDS.has(name)) return [name, value.toUpperCase()];
-    return [name, name === 'value' ? Buffer.from(value) : value];
+    return [name, name === 'value' || name === 'if_value_match' ? Buffer.from(value) : value];
   }) as object;
 }
 

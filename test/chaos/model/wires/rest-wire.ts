@@ -16,7 +16,7 @@ export class RestWire implements Wire {
     return replyOf(name, text, headers) as ReplyOf<Name>;
   }
 
-  async *watch({ prefix, ...fields }: WatchRequest, signal: AbortSignal) {
+  async *watch({ prefix = '', ...fields }: WatchRequest, signal: AbortSignal) {
     const request = { method: 'GET', path: `/api/v1/watch/${prefix}`, query: queryOf(fields) };
     for await (const { event, data } of this.#http.events(request, signal)) {
       if (event === 'failed' || event === 'compacted') throw errorOf(data);
@@ -41,9 +41,15 @@ function requestOf(name: OperationName, request: Fields): HttpRequest {
   const headers: Record<string, string> = {};
   if (typeof idempotencyKey === 'string') headers['idempotency-key'] = idempotencyKey;
   if (bodyField === '*') return { method, path, headers, body: JSON.stringify(fields) };
-  const { exists, version, mod_revision_in: [revision] = [] } = (conditions ?? {}) as Conditions;
+  const {
+    exists,
+    version,
+    mod_revision_in: [revision] = [],
+    mod_revision_not_in: [excluded] = [],
+  } = (conditions ?? {}) as Conditions;
   if (exists !== undefined) headers[exists ? 'if-match' : 'if-none-match'] = '*';
   if (revision !== undefined) headers['if-match'] = `"${revision}"`;
+  if (excluded !== undefined) headers['if-none-match'] = `"${excluded}"`;
   if (bodyField === 'patch') headers['content-type'] = 'application/merge-patch+json';
   if (bodyField === 'value') headers['content-type'] = take('content_type');
   const body = bodyField === '' ? undefined : take(bodyField);
@@ -57,6 +63,7 @@ function queryOf(fields: Fields): URLSearchParams {
   for (const [name, value] of Object.entries(fields)) {
     if (value === undefined || value === false) continue;
     if (name === 'keep_ttl') query.set('ttl', 'keep');
+    else if (name === 'wait_seconds') query.set('wait', `${Number(value)}s`);
     else if (name === 'ttl_seconds') query.set('ttl', value === 0 ? 'none' : `${Number(value)}s`);
     else for (const each of [value].flat() as string[]) query.append(name, each);
   }

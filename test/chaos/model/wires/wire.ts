@@ -17,12 +17,18 @@ export interface Wire {
 export type Fields = Readonly<Record<string, unknown>>;
 
 export interface WatchRequest {
-  readonly prefix: string;
+  readonly prefix?: string;
+  readonly key?: string;
+  readonly start?: string;
+  readonly end?: string;
   readonly previous: boolean;
   readonly current: boolean;
   readonly from_revision?: number;
   readonly index?: string;
   readonly eq?: readonly [string];
+  readonly from?: string;
+  readonly to?: string;
+  readonly progress_ms?: number;
   readonly limit?: number;
   readonly reverse?: boolean;
 }
@@ -73,4 +79,10 @@ export function mapMembers(
 }
 
 /** The request fields whose values are in upper case in gRPC and GraphQL. */
-export const ENUM_FIELDS: ReadonlySet<string> = new Set(['type', 'target', 'op', 'consistency']);
+export const ENUM_FIELDS: ReadonlySet<string> = new Set([
+  'type',
+  'target',
+  'op',
+  'consistency',
+  'aggregate',
+]);
