@@ -92,14 +92,8 @@ const VERSION_MIN = '2.9.10';
 /** Room for a frame and the headers of JetStream publishes. */
 const PAYLOAD_BYTES_MIN = Limits.frameBytesMax + 16 * 1024;
 
-/** The options that make the NATS library use our `SocketTransport` instead of its built-in transport. */
 const OWN_TRANSPORT_OPTIONS: Omit<ConnectionOptions, 'servers'> = {
-  reconnectToServer: (pool) => {
-    // The library calls this hook before every dial. Install our transport each time, because the
-    // transport factory is global, and any call of the library's own connect function replaces it.
-    setTransportFactory({ factory: () => new SocketTransport() });
-    return leastRecentlyUsed(pool);
-  },
+  reconnectToServer: leastRecentlyUsed,
   noAsyncTraces: true,
   // Turns off the library's DNS look-ups. `SocketTransport` resolves names itself, and shares its
   // look-ups between all connections.
@@ -127,7 +121,16 @@ export async function connectNats(options: NatsConnectOptions): Promise<Connecte
  * the library.
  */
 export function connectOnce(options: TransportOptions): Promise<NatsConnection> {
-  return NatsConnectionImpl.connect({ ...options, ...OWN_TRANSPORT_OPTIONS, reconnect: false });
+  return connectByOwnTransport({ ...options, ...OWN_TRANSPORT_OPTIONS, reconnect: false });
+}
+
+/**
+ * A connection keeps the transport factory that is set when it is created. Ours is set each time,
+ * because the factory is global, and the library's own connect function replaces it.
+ */
+function connectByOwnTransport(options: TransportOptions): Promise<NatsConnection> {
+  setTransportFactory({ factory: () => new SocketTransport() });
+  return NatsConnectionImpl.connect(options);
 }
 
 export function serverInfoOf(connection: NatsConnection): NatsServerInfo {
@@ -243,7 +246,7 @@ async function dialOnce(options: NatsConnectOptions): Promise<Connected> {
   };
   const transportOptions: TransportOptions = { ...connectionOptions(options), onSocket };
   return {
-    connection: await NatsConnectionImpl.connect(transportOptions),
+    connection: await connectByOwnTransport(transportOptions),
     socket: () => latestSocket,
   };
 }
