@@ -21,7 +21,8 @@ let encoder: Encoder | undefined;
 
 /** Returns one zstd frame, which is valid until the next call. */
 export function compressZstd(bytes: Uint8Array): Uint8Array {
-  if (bytes.length > REUSED_BLOCK_BYTES_MAX) return compressOnce(bytes);
+  // After its first frame, a stream writes none for an empty input.
+  if (bytes.length === 0 || bytes.length > REUSED_BLOCK_BYTES_MAX) return compressOnce(bytes);
   encoder ??= reusingEncoder() ?? compressOnce;
   return encoder(bytes);
 }
