@@ -16,7 +16,7 @@ import { Scheduler } from './world/scheduler.ts';
 import { SimCluster, type SimNode } from './world/sim-cluster.ts';
 import { NO_REDUCTION, optionsOf, type Reduction, type SimOptions } from './world/sim-options.ts';
 import { WorkloadRunner } from './world/clients/workload.ts';
-import { FEATURE_LEVEL } from '@kvstore/state-machine';
+import { FEATURE_LEVEL, LEVEL_FLOOR } from '@kvstore/state-machine';
 import type { NodeId } from '@kvstore/std';
 
 export type LogLine = (ms: number, who: string, what: string, detail: string) => void;
@@ -198,6 +198,10 @@ class SeedRun {
   #loseIdleLeader(): void {
     const leader = this.#leader;
     if (leader === undefined) return;
+    // A member that was lost before its first report keeps the store below the floor. Its gateways
+    // then refuse requests themselves, so nobody asks for the leader.
+    const { gateways } = this.#cluster;
+    if (gateways.every(({ client }) => (client?.featureLevel ?? 0) < LEVEL_FLOOR)) return;
     const { configuration } = this.#checker.ghost.logOf(leader.id);
     const canFollow = (node: NodeId): boolean =>
       node !== leader.id && this.#members.some(({ id }) => id === node);
