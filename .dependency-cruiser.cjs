@@ -59,6 +59,7 @@ const clientLayers = [
   ['keys', 'queries'],
   ['live'],
   ['collections', 'coordination'],
+  ['config'],
 ];
 const clientFolders = (folders) => `^clients/typescript/src/(${folders.join('|')})/`;
 

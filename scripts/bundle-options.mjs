@@ -88,7 +88,7 @@ export const bundleOptions = (root) => [
       'dist/console/editor': 'apps/console/src/editor/main.ts',
       'dist/console/plot': 'apps/console/src/plots/plot-main.ts',
     },
-    // The console is one file, so it has no chunk for the client's `transact`, `queue`, `once` and `elect`, and cannot call them.
+    // The console is one file, so it has no chunk for the client's `transact`, `queue`, `once`, `elect` and `config`, and cannot call them.
     external: ['*/on-demand.ts', '@node-rs/crc32'],
     plugins: [WITHOUT_UNUSED_CALLS],
     target: 'es2023',

@@ -16,7 +16,8 @@ const LONG_MS = 300_000;
 const NEST_CLIENTS = 'Inject a client';
 /** Its service and test run only in Vitest. */
 const NEST_GUIDE = 'docs/build/nestjs.md';
-const ENDLESS = 'Configuration that reloads itself';
+const ENDLESS = 'Configuration';
+const NEST_CONFIG = 'A loader for NestJS';
 /** This example never exits either, so it is only compiled. `client-nest-microservice` runs similar code. */
 const CONSUMER = 'NestJS microservices';
 /** This example is also only compiled. `live-pages` runs it in a browser. */
@@ -39,6 +40,23 @@ void NestFactory.createApplicationContext(AppModule, { logger: ['error'] }).then
   console.log((await kv.namespace('sessions').get('cart'))?.value);
   await app.close();
 });`;
+
+const FOLLOW_NEST_CONFIG = `
+import { NestFactory } from '@nestjs/core';
+void NestFactory.createApplicationContext(AppModule, { logger: ['error'] }).then(async (app) => {
+  const greeter = app.get(Greeter);
+  console.log(greeter.greet());
+  await kv.atomic().set('greeter/greeting', 'Hi').set('greeter/name', 'Ada').commit();
+  while (greeter.greet() === 'Hello, world') await new Promise((done) => setTimeout(done, 10));
+  console.log(greeter.greet());
+  await app.close();
+});`;
+
+/** The code that a test adds to an example, by its heading. */
+const ADDED: Readonly<Record<string, string>> = {
+  [NEST_CLIENTS]: START_NEST,
+  [NEST_CONFIG]: FOLLOW_NEST_CONFIG,
+};
 
 /** If `withPrograms` is false, only the application runs. */
 export function testExamples(project: string, run: Run, withPrograms: boolean): void {
@@ -68,7 +86,7 @@ export function testExamples(project: string, run: Run, withPrograms: boolean): 
     writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions }));
     const files = chosen.map(({ file, heading, code }) => ({
       name: `${file}.ts`,
-      code: heading === NEST_CLIENTS ? code + START_NEST : code,
+      code: code + (ADDED[heading] ?? ''),
     }));
     const own = readFileSync(join(import.meta.dirname, 'fake-timers.test.ts.txt'), 'utf8');
     for (const { name, code } of [...files, { name: 'fake-timers.test.ts', code: own }]) {
@@ -142,6 +160,7 @@ export function testExamples(project: string, run: Run, withPrograms: boolean): 
       for (const folder of heading === NEST_CLIENTS ? [esm, commonjs] : [esm]) {
         const output = await succeeds(folder, 'node', `out/${file}.js`);
         if (heading === NEST_CLIENTS) expect(output).toBe('of sessions\n');
+        if (heading === NEST_CONFIG) expect(output).toBe('Hello, world\nHi, Ada\n');
         if (heading === 'Typed values') expect(output).toBe('10\ndark true\n');
       }
     },
@@ -149,14 +168,14 @@ export function testExamples(project: string, run: Run, withPrograms: boolean): 
   );
 
   test(ENDLESS, async () => {
-    await store.client.put('config/color', 'red');
+    await store.client.put('shared/db', { host: 'db-1', port: 5432 });
     const file = programs.find(({ heading }) => heading === ENDLESS)?.file;
     const program = spawn(process.execPath, [`out/${file}.js`], { cwd: esm, env: {} });
     const [first] = (await Promise.race([once(program.stdout, 'data'), once(program, 'exit')])) as [
       unknown,
     ];
     program.kill();
-    expect(String(first)).toBe("{ color: 'red' }\n");
+    expect(String(first)).toMatch(/^db-1 false\n/);
   });
 
   test('import and require give the same classes', async () => {

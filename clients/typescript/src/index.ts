@@ -11,6 +11,8 @@ export { Atomic } from './keys/atomic.ts';
 export type { Check, Committed, Held, OperationResult } from './keys/atomic.ts';
 export { Collection } from './collections/collection.ts';
 export type { InputOf, OutputOf, StandardSchema } from './collections/value-schema.ts';
+export type { Config } from './config/config.ts';
+export type { ConfigOptions } from './config/options.ts';
 export type { Complete } from './coordination/completion.ts';
 export { Election } from './coordination/election.ts';
 export type { Leader, Leadership, LeadOptions } from './coordination/leadership.ts';

@@ -9,6 +9,8 @@ import { CallContext } from './calls/call-context.ts';
 import { writesIn } from './collections/collection-writes.ts';
 import { Collection } from './collections/collection.ts';
 import type { StandardSchema } from './collections/value-schema.ts';
+import type { Config } from './config/config.ts';
+import type { ConfigOptions } from './config/options.ts';
 import { Connection, CONNECTION_RULES, type ConnectionOptions } from './connection.ts';
 import { Election } from './coordination/election.ts';
 import type { Host } from './coordination/host.ts';
@@ -380,6 +382,17 @@ export class KvClient implements AsyncDisposable {
    */
   view<Value = unknown>(range: WatchedKeys = '', options: ViewOptions = {}): View<Entry<Value>> {
     return openView(this.#connection, this.#context, range, options);
+  }
+
+  /**
+   * Loads the keys of the prefixes as one object, which then follows the store by whole revisions.
+   * Later prefixes win: `await kv.config(['shared/', 'shop/'], { schema })`.
+   */
+  async config<Value = Record<string, unknown>>(
+    prefixes: string | readonly string[],
+    options?: ConfigOptions<Value>,
+  ): Promise<Config<Value>> {
+    return (await import('./config/on-demand.ts')).openConfig(this, this.#host, prefixes, options);
   }
 
   /** Starts a transaction, whose changes are applied together or not at all. */

@@ -57,22 +57,25 @@ export function testRecipes(store: Store): void {
   });
 
   test('configuration follows each change', async () => {
-    await kv.put('config/color', 'red');
-    const program = spawn(process.execPath, wordsFor('Configuration that reloads itself'), {
-      cwd: root,
-    });
-    let told = '';
+    await kv.put('shared/color', 'red');
+    const words = wordsFor('Configuration').map((word) =>
+      word.replace('shop.cache', join(files.path, 'shop.cache')),
+    );
+    const program = spawn(process.execPath, words, { cwd: root });
+    let [told, errors] = ['', ''];
     program.stdout.on('data', (chunk: Buffer) => (told += chunk.toString()));
-    await eventually('it has what is there', () => told.includes("{ color: 'red' }"));
-    let errors = '';
     program.stderr.on('data', (chunk: Buffer) => (errors += chunk.toString()));
-    await kv.put('config/color', Buffer.from('{bad'), { contentType: 'application/json' });
-    await eventually('it names the invalid value', () => errors.includes('"config/color"'));
-    await kv.put('config/size', 5);
-    await eventually('it has what came', () => told.includes("{ color: 'red', size: 5 }"));
-    await kv.delete('config/color');
-    await eventually('it has dropped what went', () => told.endsWith('{ size: 5 }\n'));
-    program.kill();
+    try {
+      await eventually('it has what is there', () => told.includes("{ color: 'red' }"));
+      await kv.put('shop/color', Buffer.from('{bad'), { contentType: 'application/json' });
+      await eventually('it names the invalid value', () => errors.includes('"shop/color"'));
+      await kv.put('shop/color', 'green');
+      await eventually('it has what came', () => told.includes("{ color: 'green' }"));
+      await kv.atomic().delete('shared/color').delete('shop/color').commit();
+      await eventually('it has dropped what went', () => told.endsWith("{ color: 'blue' }\n"));
+    } finally {
+      program.kill();
+    }
   });
 
   test('a session that has ended is not recreated, and extending writes no data', async () => {

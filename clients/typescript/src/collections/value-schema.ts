@@ -25,7 +25,7 @@ export interface StandardSchema<Input = unknown, Output = Input> {
 type SchemaResult<Output> =
   { readonly value: Output; readonly issues?: undefined } | { readonly issues: readonly Issue[] };
 
-interface Issue {
+export interface Issue {
   readonly message: string;
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
 }
@@ -42,7 +42,7 @@ interface InputAndResult {
 
 type MaybePromise<Value> = Value | Promise<Value>;
 
-const checkSchema = rule(
+export const checkSchema = rule(
   'a Standard Schema, such as a Zod or Valibot schema',
   (value) =>
     typeof (value as Partial<StandardSchema> | undefined)?.['~standard']?.validate === 'function',
@@ -165,15 +165,19 @@ function andThen<Value, Result>(
   return isThenable(value) ? Promise.resolve(value).then(step) : step(value);
 }
 
+export function pathOf({ path = [] }: Issue): readonly string[] {
+  return path.map((part) => String(typeof part === 'object' ? part.key : part));
+}
+
 function outputOrThrow(
   key: string,
   result: SchemaResult<unknown>,
   fault = 'does not fit its schema',
 ): unknown {
   if (result.issues === undefined) return result.value;
-  const issues = result.issues.map(({ message, path = [] }) => {
-    const pathNames = path.map((part) => String(typeof part === 'object' ? part.key : part));
-    return pathNames.length === 0 ? message : `${pathNames.join('.')}: ${message}`;
+  const issues = result.issues.map((issue) => {
+    const path = pathOf(issue);
+    return path.length === 0 ? issue.message : `${path.join('.')}: ${issue.message}`;
   });
   const detail = `${JSON.stringify(key)} ${fault}: ${issues.join('; ')}`;
   throw new KvError('INVALID_ARGUMENT', detail, { problem: { issues: result.issues } });

@@ -198,6 +198,7 @@ const CLIENT_METHODS: Readonly<Record<keyof KvClient & string, Coverage>> = {
   find: [iterate],
   findOne: [iterate],
   counter: [script],
+  config: [script],
   collection: [iterate, script],
   transaction: [script],
   series: [script],

@@ -1,0 +1,37 @@
+/** The arguments of `kv.config`. */
+import { checkSchema, type StandardSchema } from '../collections/value-schema.ts';
+import { checkFunction, checkName, checkText, invalid, type Rules } from '../model/checks.ts';
+import { checkTimeout, type Duration } from '../model/duration.ts';
+import { checkSignal } from '../model/options.ts';
+
+export interface ConfigOptions<Value = unknown> {
+  /** A Standard Schema for the whole object. Without one, the object has the values as they are stored. */
+  readonly schema?: StandardSchema<unknown, Value>;
+  /** A file for the last valid state, from which the program starts if the store is down. */
+  readonly cacheFile?: string;
+  /** How long the start waits for the store. Defaults to the client's timeout. */
+  readonly timeout?: Duration;
+  /** Ends the start, and later closes the configuration. */
+  readonly signal?: AbortSignal;
+  /**
+   * Called with each error that the configuration outlasts: an invalid value, a start from the cache
+   * file, a fault of that file, or a refusal after the start. By default, they are printed.
+   */
+  readonly onError?: (error: unknown) => unknown;
+}
+
+export const CONFIG_RULES: Rules = {
+  schema: checkSchema,
+  cacheFile: checkName,
+  timeout: checkTimeout,
+  signal: checkSignal,
+  onError: checkFunction,
+};
+
+/** As in `kvstore env`, a prefix that ends with a letter or digit is a folder: `app` never covers `app2/`. */
+export function prefixesOf(given: string | readonly string[]): readonly string[] {
+  const prefixes = Array.isArray(given) ? Array.from<string>(given) : [given as string];
+  if (prefixes.length === 0) throw invalid('a configuration needs at least one prefix');
+  for (const prefix of prefixes) checkText(prefix, 'a prefix');
+  return prefixes.map((prefix) => (/[\p{L}\p{N}]$/u.test(prefix) ? `${prefix}/` : prefix));
+}

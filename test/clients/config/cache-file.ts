@@ -1,0 +1,95 @@
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { KvClient } from '@kvstore/client';
+import { freePort } from '@kvstore/testing';
+import { z } from 'zod';
+import { temporaryDirectory } from '../../support/temporary-directory.ts';
+import type { Clients } from '../coordination/clients.ts';
+import { collectReports } from './reports.ts';
+
+const schema = z.object({ port: z.number() });
+const PREFIXES = ['a/', 'b/'];
+
+export function testCacheFile({ connect }: Clients): void {
+  let directory: ReturnType<typeof temporaryDirectory>;
+  let cacheFile: string;
+  let kv: KvClient;
+  beforeEach(async () => {
+    directory = temporaryDirectory();
+    cacheFile = join(directory.path, 'new/cache');
+    kv = connect();
+    await kv.put('a/port', 1);
+    await (await kv.config(PREFIXES, { schema, cacheFile })).close();
+  });
+  afterEach(() => directory.remove());
+
+  test('is private, and is replaced by a new file', async () => {
+    const config = await kv.config(PREFIXES, { schema, cacheFile });
+    const before = statSync(cacheFile);
+    await new Promise((resolve, reject) => {
+      config.subscribe(({ port }) => port === 2 && resolve(port));
+      kv.put('b/port', 2).catch(reject);
+    });
+    await config.close();
+    const after = statSync(cacheFile);
+    expect([after.mode & 0o777, after.ino === before.ino]).toEqual([0o600, false]);
+    expect(readdirSync(join(directory.path, 'new'))).toEqual(['cache']);
+  });
+
+  test('starts a program while the state of the store is invalid', async () => {
+    await kv.put('b/port', 'no number');
+    const { messages, onError } = collectReports();
+    await using config = await kv.config(PREFIXES, { schema, cacheFile, onError });
+    expect([config.value, config.isStale]).toEqual([{ port: 1 }, true]);
+    expect(messages).toEqual([expect.stringMatching(/"b\/port".*starting with the stale state/)]);
+  });
+
+  test('is not used for other prefixes, another namespace or a schema that it does not fit', async () => {
+    const other = kv.namespace('other');
+    await kv.put('a/port', 'no number');
+    const text = z.object({ port: z.literal('text') });
+    await expect(kv.config(['b/', 'a/'], { schema, cacheFile })).rejects.toThrow(
+      'written for the prefixes ["a/","b/"]',
+    );
+    await expect(other.config(PREFIXES, { schema, cacheFile })).rejects.toThrow(
+      `written for the namespace "${kv.namespaceName}"`,
+    );
+    await expect(kv.config(PREFIXES, { schema: text, cacheFile })).rejects.toThrow(
+      'is not used: the configuration is invalid',
+    );
+  });
+
+  test('is not used for other endpoints', async () => {
+    const namespace = kv.namespaceName;
+    await using other = new KvClient(`127.0.0.1:${await freePort()}`, { namespace });
+    await expect(other.config(PREFIXES, { cacheFile, timeout: '50ms' })).rejects.toMatchObject({
+      code: 'DEADLINE_EXCEEDED',
+      message: expect.stringContaining('written for the store at http://'),
+    });
+  });
+
+  test.each<[string, (text: string) => string]>([
+    ['empty', () => ''],
+    ['truncated', (text) => text.slice(0, -10)],
+    ['edited', (text) => text.replace('"value":"1"', '"value":"2"')],
+  ])('that is %s is reported, never used, and replaced', async (_, damage) => {
+    writeFileSync(cacheFile, damage(readFileSync(cacheFile, 'utf8')));
+    await kv.put('a/port', 'no number');
+    const { messages, onError } = collectReports();
+    const options = { schema, cacheFile, onError };
+    await expect(connect().config(PREFIXES, options)).rejects.toThrow('it is damaged');
+
+    await kv.put('a/port', 3);
+    for (let i = 0; i < 2; i++) await (await connect().config(PREFIXES, options)).close();
+    expect(messages).toEqual([expect.stringContaining(`${cacheFile} is not used: it is damaged`)]);
+  });
+
+  test('that cannot be written is reported, and leaves nothing behind', async () => {
+    const { messages, onError } = collectReports();
+    const folder = join(directory.path, 'new');
+    await using config = await kv.config(PREFIXES, { cacheFile: folder, onError });
+    expect([config.value, config.isStale]).toEqual([{ port: 1 }, false]);
+    expect(messages.at(-1)).toContain('cannot be written');
+    expect(readdirSync(directory.path)).toEqual(['new']);
+  });
+}
