@@ -29,6 +29,18 @@ test('two keys with the same variable name, and data that a variable cannot hold
   await expect(variablesOf('', [bytes])).rejects.toThrow('a is binary');
 });
 
+test('a JSON string gives its text, and any other value is given as it is stored', async () => {
+  const variableOf = async (value: string, content_type = 'application/json') =>
+    (await variablesOf('', [new Entry({ key: 'a', value, content_type })]))['A'];
+  expect(await variableOf('\ufeff"a \\"b\\"\\n"\n')).toBe('a "b"\n');
+  expect(await variableOf('"a"', 'application/ld+json; charset=utf-8')).toBe('a');
+  expect(await variableOf('"a"', 'text/plain')).toBe('"a"');
+  for (const value of ['9007199254740993', '["a"]', '"open'])
+    expect(await variableOf(value)).toBe(value);
+  for (const value of ['"\\u0000"', '"\\ud800"'])
+    await expect(variableOf(value)).rejects.toThrow('a is binary');
+});
+
 test('a key that gives no name is refused', async () => {
   await expect(variablesOf('app/', [entry('app/-')])).rejects.toThrow('app/- gives no name');
 });

@@ -26,7 +26,7 @@ const env: ClientCommand = {
   operations: [],
   summary: 'Starts a program with keys as its environment variables',
   details:
-    "A PREFIX that ends with a letter or digit is a folder: app means app/. The name of a variable is the part of the key after PREFIX, in capitals; characters other than letters, digits and _ become _. Below app/, the key app/db/url is DB_URL. Two keys that map to the same name are an error. The key PREFIX itself is left out. Signals are forwarded to the program, and the command exits with the program's exit code.",
+    "A PREFIX that ends with a letter or digit is a folder: app means app/. The name of a variable is the part of the key after PREFIX, in capitals; characters other than letters, digits and _ become _. Below app/, the key app/db/url is DB_URL. A JSON string is given without its quotes. Two keys that map to the same name are an error. The key PREFIX itself is left out. Signals are forwarded to the program, and the command exits with the program's exit code.",
   wordsAllowedEmpty: () => ['PREFIX'],
   options: {
     'allow-empty': { text: 'start the program even if PREFIX has no keys' },
@@ -86,6 +86,7 @@ async function refuseOtherSeparator(kv: KvClient, folder: string): Promise<void>
 
 /** The Linux limit for `NAME=value`, including the terminating NUL. */
 const VARIABLE_BYTES_MAX = isLinux() ? 131_072 : Infinity;
+const JSON_TYPE = /^application\/(?:[^;]+\+)?json\s*(?:;|$)/i;
 
 export async function variablesOf(
   prefix: string,
@@ -106,7 +107,7 @@ export async function variablesOf(
     if (!entry.hasValue) {
       throw new CommandError(`${entry.key} has ${entry.size} bytes, which no variable can hold`);
     }
-    const text = toVariableText(await decompressedBytes(entry));
+    const text = await variableValueOf(entry);
     if (text === undefined)
       throw new CommandError(`${entry.key} is binary, and a variable has to be text`);
     // Two bytes go to the `=` and the terminating NUL.
@@ -119,6 +120,22 @@ export async function variablesOf(
     variables[name] = text;
   }
   return variables;
+}
+
+/** A JSON string gives its text, as it does in the clients. Text under a schema is stored as one. */
+async function variableValueOf(entry: Entry): Promise<string | undefined> {
+  const text = toVariableText(await decompressedBytes(entry));
+  if (text === undefined || !JSON_TYPE.test(entry.contentType)) return text;
+  let value: unknown;
+  try {
+    // `trimStart` also removes a byte-order mark.
+    value = JSON.parse(text.trimStart());
+  } catch {
+    // Without a schema, the store does not check that a value fits its type.
+    return text;
+  }
+  if (typeof value !== 'string') return text;
+  return value.isWellFormed() && !value.includes('\0') ? value : undefined;
 }
 
 function variableNameOf(suffix: string): string {
