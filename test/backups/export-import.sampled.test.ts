@@ -3,6 +3,7 @@
  * of a real node with random entries, and moves them by every route into another one. The commands run in this process.
  * `SEED=…` repeats a seed.
  */
+import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -41,6 +42,9 @@ interface Stored {
 }
 
 const BYTES = 'application/octet-stream';
+const isText = (value: Buffer): boolean =>
+  isUtf8(value) &&
+  value.every((byte) => byte >= 0x20 || '\t\n\v\f\r'.includes(String.fromCharCode(byte)));
 const CHARS = [
   'a',
   'Z',
@@ -265,7 +269,7 @@ describe.each(SEEDS)('SEED=%d', (seed) => {
   test('dumps of etcd and Consul are written whole, and refused when they are truncated', async () => {
     const own = diceOf(5);
     const plain = [{ key: 'not empty', value: Buffer.from('1') }, ...small].map(
-      ({ key, value }) => ({ key, value, contentType: BYTES }),
+      ({ key, value }) => ({ key, value, contentType: isText(value) ? 'text/plain' : BYTES }),
     );
     const kvs = plain.map(({ key, value }) => ({
       key: Buffer.from(key).toString('base64'),

@@ -25,6 +25,28 @@ export function testImportAndExport(session: Session): void {
     expect(kvstore('txn -', unmet).code).toBe(3);
   });
 
+  test('text that a schema validates reaches programs as it was written', async () => {
+    const schemas = {
+      'checked/log/level': { enum: ['info', 'debug'] },
+      'checked/version': { type: 'string' },
+      'checked/port': { type: 'integer', maximum: 65_535 },
+    };
+    for (const [prefix, schema] of Object.entries(schemas))
+      await kv.call('SchemaSet', { prefix, schema: JSON.stringify(schema) });
+    writeFileSync(file('app.toml'), 'version = "1.10"\nport = 80\n[log]\nlevel = "info"\n');
+    for (const option of [' --if-absent', ''])
+      expect(kvstore(`import app.toml --flatten --prefix checked/${option}`).code).toBe(0);
+    const entries = await kv.getMany(Object.keys(schemas));
+    expect(entries.map((entry) => entry?.value)).toEqual(['info', '1.10', 80]);
+    const program = ['sh', '-c', 'echo $LOG_LEVEL $VERSION $PORT'];
+    expect(kvstore(['env', 'checked', '--', ...program]).out).toBe('info 1.10 80\n');
+    const refusalOf = (text: string) =>
+      kvstore('import - --format properties --prefix checked/', text).notices;
+    expect(refusalOf('log/level=inof')).toMatch(/must be .*(allowed|one of)/);
+    expect(refusalOf('port=99999')).toMatch(/<= 65535.*Read as a string.*must be integer/);
+    for (const prefix of Object.keys(schemas)) await kv.call('SchemaDelete', { prefix });
+  });
+
   test('keys go into a file and back with all their attributes', async () => {
     await kv.put('a/text', 'é\n');
     await kv.put('a/bytes', Uint8Array.of(0, 255), { tags: { b: 'c' } });

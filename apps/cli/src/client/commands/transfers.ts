@@ -21,13 +21,18 @@ import { withEtcdSource } from '../from-etcd/command.ts';
 import { validateRecords, type ImportTarget } from '../import/checks.ts';
 import type { RecordOptions } from '../import/csv-records.ts';
 import { DryRun } from '../import/dry-run.ts';
-import { checkFileName, formatByName } from '../import/file-name.ts';
-import { type Format, FORMATS, ImportFile } from '../import/formats.ts';
+import { checkFileName } from '../import/file-name.ts';
 import type { Imported, Records } from '../import/imported.ts';
+import {
+  declaredFormatOf,
+  FILE_FORMATS,
+  type FileFormat,
+  openKeyFile,
+} from '../import/key-file.ts';
 import { keyedRecords } from '../import/keyed-records.ts';
-import { bytesOf, isRegularFile, type Source, withSource } from '../import/source.ts';
+import { readYamlFile } from '../import/readers/yaml-file.ts';
+import { type Source, withSource } from '../import/source.ts';
 import { ImportWriter } from '../import/writer.ts';
-import { isYamlFile, readYamlFile } from '../import/yaml-file.ts';
 import type { Row } from '../output.ts';
 import { Progress } from '../progress.ts';
 import { StoreClock } from '../store-clock.ts';
@@ -42,8 +47,6 @@ interface RecordReceiver {
 const PROGRESS_OPTION = {
   progress: { text: 'reports progress, even without a terminal' },
 } as const;
-
-const FORMAT_NAMES = [...FORMATS, 'yaml'] as const;
 
 const NAMESPACES_SHOWN_MAX = 10;
 
@@ -168,7 +171,7 @@ const importKeys: ClientCommand = {
   operations: [],
   summary: 'Imports keys from a file, or from standard input (-)',
   details: [
-    'The command reads the output of kvstore export, kvstore get -o json, consul kv export and etcdctl get --prefix -w json, a JSON object, .yaml files and .env files. A file is checked before the first write. A pipe is read once: the import stops at a bad line, and says how many keys it wrote.',
+    'The command reads the output of kvstore export, kvstore get -o json, consul kv export and etcdctl get --prefix -w json, a JSON object, the data of a ConfigMap or Secret, and .yaml, .toml, .properties and .env files. A file is checked before the first write. A pipe is read once: the import stops at a bad line, and says how many keys it wrote.',
     'With --key-column it reads records: CSV with a header, a JSON array of objects, JSON lines, or a list in a .yaml file. Each record is stored as JSON. Records are checked before the first write, even when they come from a pipe.',
     'Up to 4,000 keys are sent at once. If the store refuses some of them, the others are written, and the import stops there and names the refused ones.',
     'An interrupted import is safe to repeat: keys are written again with the same values. Keys that had a lease are left out. The command prints how many keys were written, how many already existed (with --if-absent), and how many had a lease.',
@@ -180,7 +183,7 @@ const importKeys: ClientCommand = {
     'dry-run': { text: 'checks the file and shows its first keys, without contacting the store' },
     format: {
       value: 'NAME',
-      text: `${FORMAT_NAMES.join(', ')}; detected from the content by default`,
+      text: `${FILE_FORMATS.join(', ')}; detected from the name and the content by default`,
     },
     'env-hash': {
       value: 'MEANING',
@@ -188,13 +191,13 @@ const importKeys: ClientCommand = {
       excludes: ['key-column', 'flatten'],
     },
     flatten: {
-      text: 'makes a key of each value in nested JSON or YAML, such as en/menu/title',
+      text: 'makes a key of each value in nested JSON, YAML or TOML, such as en/menu/title',
       excludes: ['key-column'],
     },
     'key-separator': { value: 'TEXT', text: 'joins the parts of a flattened key; / by default' },
     document: {
       value: 'N',
-      text: 'reads this document of a YAML file with several, counting from 1',
+      text: 'reads this document of a YAML or .properties file with several, counting from 1',
     },
     'key-column': {
       value: 'NAME',
@@ -210,8 +213,8 @@ const importKeys: ClientCommand = {
     // The options for an import by `--key-column`, or undefined if the file is a dump of keys.
     const keyColumnOptions = recordOptionsOf(args);
     const file = await fileOptionsOf(path, args);
-    if (file.format === undefined)
-      await checkFileName(path, keyColumnOptions === undefined ? '.env' : 'CSV');
+    if (file.format === undefined && keyColumnOptions !== undefined)
+      await checkFileName(path, 'CSV');
     const clock = new StoreClock(args.has('dry-run') ? undefined : kv);
     const target = {
       clock,
@@ -254,62 +257,48 @@ const importKeys: ClientCommand = {
 
 interface FileOptions {
   readonly path: string;
-  readonly format: Format | 'yaml' | undefined;
+  readonly format: FileFormat | undefined;
   readonly separator: string | undefined;
   readonly document: number | undefined;
   readonly envHash?: 'text' | 'comment' | undefined;
 }
 
 async function fileOptionsOf(path: string, args: Arguments): Promise<FileOptions> {
-  const given = choiceOf(args, 'format', FORMAT_NAMES);
+  const format = choiceOf(args, 'format', FILE_FORMATS) ?? (await declaredFormatOf(path));
   const document = args.number('document', 1);
-  const format = given ?? ((await isYamlFile(path)) ? 'yaml' : undefined);
-  if (document !== undefined && format !== 'yaml')
-    throw new UsageError('--document is for YAML: name the file .yaml, or add --format yaml');
+  if (document !== undefined && format !== 'yaml' && format !== 'properties')
+    throw new UsageError(
+      '--document is for YAML and .properties files: name the file .yaml, or add --format yaml',
+    );
+  if (args.has('key-column') && (format === 'toml' || format === 'properties'))
+    throw new UsageError(`${path} has keys, not a list of records: leave out --key-column`);
   if (!args.has('flatten')) {
     if (args.has('key-separator')) throw new UsageError('--key-separator needs --flatten');
     const envHash = choiceOf(args, 'env-hash', ['text', 'comment']);
-    if (envHash !== undefined && format === 'yaml')
-      throw new UsageError('--env-hash is for .env files, not for YAML');
+    if (envHash !== undefined && format !== undefined && format !== 'env')
+      throw new UsageError(`--env-hash is for .env files, not for the format ${format}`);
     return { path, format, separator: undefined, document, envHash };
   }
-  if (format !== undefined && format !== 'yaml' && format !== 'object')
-    throw new UsageError(`--flatten is for JSON objects and YAML, not for --format ${format}`);
+  if (format !== undefined && format !== 'yaml' && format !== 'toml' && format !== 'object')
+    throw new UsageError(
+      `--flatten is for JSON objects, YAML and TOML, not for the format ${format}: leave it out`,
+    );
   return { path, format, separator: args.text('key-separator') ?? '/', document };
 }
 
 async function addFromDump(
-  { path, format, separator, document, envHash }: FileOptions,
+  { path, ...options }: FileOptions,
   target: ImportTarget,
   writer: RecordReceiver,
 ): Promise<void> {
-  if (format === 'yaml') {
-    const { source, isMapping } = await readYamlFile(path, document);
-    const options = { format: isMapping ? 'object' : 'export', separator } as const;
-    // Both passes find the same warnings.
-    const warnings = new Set<string>();
-    const warn = (message: string) => void warnings.add(message);
-    await addChecked(
-      () => new ImportFile(source(), { ...options, warn }).records(),
-      target,
-      writer,
-    );
-    for (const message of warnings) notice(message);
-    return;
-  }
-  const options = { format, separator, envHash, isNamedEnv: formatByName(path) === '.env' };
-  // Unlike a pipe, a file can be read twice. Validate all of it before the first write.
-  if (await isRegularFile(path)) {
-    const firstPass = new ImportFile(bytesOf(path), { ...options, warn: () => undefined });
-    for await (const _ of validateRecords(firstPass.records(), target));
-  }
-  const file = new ImportFile(bytesOf(path), { ...options, warn: notice });
+  const file = await openKeyFile(path, { ...options, warn: notice });
+  if (file.isRepeatable) return addChecked(file.records, target, writer);
   try {
     for await (const record of validateRecords(file.records(), target)) await writer.add(record);
   } catch (error) {
     // A pipe had no first pass, so a bad record shows only here. In a line-based format, the lines
     // before the bad one are still written.
-    if (file.isLineBased) await writer.flush?.();
+    if (file.isLineBased()) await writer.flush?.();
     throw error;
   }
 }

@@ -1,6 +1,8 @@
 /** Decodes a file that may be too large for memory, by the same rules as `decodeText`. */
 import { encodingByMark, MARK_BYTES_MAX } from '@kvstore/std';
 
+export type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+
 export class InvalidTextError extends Error {}
 
 /**
@@ -8,7 +10,7 @@ export class InvalidTextError extends Error {}
  * byte-order mark takes precedence over `encoding`.
  */
 export async function* decodeChunks(
-  chunks: AsyncIterable<Uint8Array>,
+  chunks: Chunks,
   encoding = 'utf-8',
 ): AsyncGenerator<string, void> {
   let strict, lenient;
@@ -32,7 +34,7 @@ export async function* decodeChunks(
 
 /** Joins the first chunks, because a pipe may split the byte-order mark. */
 async function* withWholeMark(
-  chunks: AsyncIterable<Uint8Array>,
+  chunks: Chunks,
 ): AsyncGenerator<readonly [bytes: Uint8Array, hasMore: boolean], void> {
   let start: Uint8Array | undefined = new Uint8Array();
   for await (const chunk of chunks) {

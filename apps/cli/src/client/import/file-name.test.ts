@@ -13,9 +13,8 @@ function check(name: string, content: string, textFormat: 'CSV' | '.env'): Promi
 }
 
 test.each([
-  ['app.properties', 'url=https\\://x', '.env', 'is Java properties'],
-  ['APP.TOML', 'port = 80', '.env', 'is TOML'],
-  ['.env.toml', 'port = 80', '.env', 'is TOML'],
+  ['APP.XML', '<a/>', '.env', 'is XML'],
+  ['.env.hcl', 'port = 80', '.env', 'is HCL'],
   ['app.ini', 'id,a', 'CSV', 'is INI'],
   ['a.csv', 'a=1,2', '.env', 'needs --key-column'],
   ['a.json', 'A=1', '.env', 'is named as JSON'],

@@ -19,7 +19,7 @@ const FORMAT_BY_EXTENSION: Readonly<Record<string, string>> = {
   '.hcl': 'HCL',
   '.tfvars': 'HCL',
 };
-const READABLE = new Set(['JSON', 'CSV', 'YAML', '.env']);
+const READABLE = new Set(['JSON', 'CSV', 'YAML', 'TOML', 'Java properties', '.env']);
 
 export function formatByName(path: string): string | undefined {
   const isEnv = /[.]env([.][\w-]+)*$/.test(path);
@@ -27,7 +27,10 @@ export function formatByName(path: string): string | undefined {
 }
 
 /** Throws `UsageError` if the name contradicts the content, which is JSON or else `textFormat`. */
-export async function checkFileName(path: string, textFormat: 'CSV' | '.env'): Promise<void> {
+export async function checkFileName(
+  path: string,
+  textFormat: 'CSV' | '.env' | 'Java properties',
+): Promise<void> {
   const named = formatByName(path);
   if (named === undefined || !(await isRegularFile(path))) return;
   const isTable = textFormat === 'CSV';
@@ -41,7 +44,10 @@ export async function checkFileName(path: string, textFormat: 'CSV' | '.env'): P
   if (named === (hasJson ? 'JSON' : textFormat) || (hasJson && named === 'YAML')) return;
   if (!hasJson && !(await hasText(path))) return;
   const remedy = isTable ? 'rename it' : 'rename it, or name its format with --format';
-  throw new UsageError(`${path} is named as ${named}, but has other content: correct or ${remedy}`);
+  const example = named === 'JSON' ? ', such as a comment or a code fence before it' : '';
+  throw new UsageError(
+    `${path} is named as ${named}, but has other content${example}: correct or ${remedy}`,
+  );
 }
 
 /** An empty file fits every name. */

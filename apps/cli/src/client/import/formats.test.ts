@@ -26,13 +26,17 @@ async function read(
 }
 
 const LINES = '{"key":"a/é","value":"1"}\n{"key":"b","value":"/w==","encoding":"base64"}\n';
+const TEXT = 'text/plain';
 const ENTRIES = [
   ['a/é', '1'],
   ['b', 'ÿ'],
 ];
 
 test('the line format of kvstore export', async () => {
-  expect(await read(LINES)).toEqual(ENTRIES);
+  expect(await read(LINES)).toEqual([
+    ['a/é', '1', TEXT],
+    ['b', 'ÿ'],
+  ]);
   const whole = {
     key: 'k',
     value: 'v',
@@ -44,8 +48,12 @@ test('the line format of kvstore export', async () => {
   expect(await read(JSON.stringify(whole))).toEqual([
     ['k', 'v', 'text/css', 'gzip', { t: 'x' }, 9_000],
   ]);
-  expect(await read('{"key":"a","value":"","ttl_seconds":0,"tags":null}')).toEqual([['a', '']]);
-  expect(await read('{"key":"a","value":"","ttl_seconds":1.005}')).toEqual([['a', '', 1_005]]);
+  expect(await read('{"key":"a","value":"","ttl_seconds":0,"tags":null}')).toEqual([
+    ['a', '', TEXT],
+  ]);
+  expect(await read('{"key":"a","value":"","ttl_seconds":1.005}')).toEqual([
+    ['a', '', TEXT, 1_005],
+  ]);
 });
 
 const SAVED: Readonly<Record<string, (text: string) => Buffer>> = {
@@ -162,11 +170,13 @@ test.each([
 });
 
 test('Consul flags become a tag, and keys with an etcd lease are marked', async () => {
-  expect(await read('[{"key":"a","flags":42.0,"value":""}]')).toEqual([['a', '', { flags: '42' }]]);
+  expect(await read('[{"key":"a","flags":42.0,"value":""}]')).toEqual([
+    ['a', '', TEXT, { flags: '42' }],
+  ]);
   expect(
     await read('[{"Key":"a","Flags":18446744073709551615,"Value":null,"LockIndex":0}]'),
-  ).toEqual([['a', '', { flags: '18446744073709551615' }]]);
-  expect(await read('{"kvs":[{"key":"YQ==","lease":77}]}')).toEqual([['a', '', true]]);
+  ).toEqual([['a', '', TEXT, { flags: '18446744073709551615' }]]);
+  expect(await read('{"kvs":[{"key":"YQ==","lease":77}]}')).toEqual([['a', '', TEXT, true]]);
   expect(await read('{"header":{"revision":3}}')).toEqual([]);
 });
 
@@ -193,6 +203,10 @@ test.each([
   ['{"key":"a","value":"1"}\n{"key":"b","val', 'line 2, column 16: the file ends'],
   ['{\n  "a": "1",\n  "b": x\n}', 'line 3, column 8: this is not valid JSON'],
   ['{"a": "1"}\n{"b": "2"}', 'line 2, column 1: this is not valid JSON'],
+  ['{"a": 1,\n// b\n}', 'line 2, column 1: this is not valid JSON: JSON has no comments'],
+  ['{"a": 1,\n}', 'line 2, column 1: this is not valid JSON: remove a comma'],
+  ['[db]\nport = 1', 'if it is TOML, add --format toml'],
+  ['{"a": NaN}', 'NaN and Infinity in straight double quotes'],
   ['{"a": 1,\n"a": 2}', 'line 2: "a" is given twice'],
   ['{"a": "\\ud800"}', 'line 1: a string has half of a surrogate pair'],
   [`{"a": ${'['.repeat(2_000)}`, 'line 1, column 1007: the JSON is nested more than 1000 levels'],

@@ -2,13 +2,14 @@
  * The formats that `kvstore import` reads, and how it detects them. `export` is KVStore's own
  * format, with one JSON record per line, or those records in an array. `consul` and `etcd` are the
  * JSON dumps of those stores, and `env` is a `.env` file. `object` is one JSON object, of which
- * each member becomes a key. Every key of the file is yielded, in file order. A file that is
- * incomplete, or matches two formats, is rejected with the line number and the cause.
+ * each member becomes a key, or a ConfigMap or Secret of Kubernetes. Every key of the file is
+ * yielded, in file order. A file that is incomplete, or matches two formats, is rejected with the
+ * line number and the cause.
  */
+import { checkJsonSyntax, JsonSyntaxError } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
 import { type JsonMember, membersOf } from '../json-text.ts';
 import { quoted } from '../quoted.ts';
-import type { DotenvOptions } from './dotenv.ts';
 import { Fields, similarName } from './fields.ts';
 import { type Imported, Unreadable } from './imported.ts';
 import { JsonInput, RECORD_CHARS_MAX, recordTooLargeError } from './input.ts';
@@ -19,6 +20,8 @@ import {
   objectRecords,
 } from './object-records.ts';
 import { MaybeBase64 } from './maybe-base64.ts';
+import type { DotenvOptions } from './readers/dotenv.ts';
+import { manifestRecords } from './readers/kubernetes.ts';
 import { consulRecord, etcdRecord, KVSTORE_FIELDS, kvstoreRecord } from './records.ts';
 
 export const FORMATS = ['export', 'consul', 'etcd', 'object', 'env'] as const;
@@ -32,6 +35,8 @@ export interface ReadOptions {
   readonly envHash?: DotenvOptions['hash'];
   /** If set, the file is an object, and its nested values become keys, whose parts this joins. */
   readonly separator?: string | undefined;
+  /** Whether a manifest of Kubernetes is read as any other object, in place of its data. */
+  readonly keepsManifest?: boolean;
   readonly warn: (message: string) => void;
 }
 
@@ -41,6 +46,9 @@ const ETCD_FIELDS = ['header', 'kvs', 'more', 'count'] as const;
 const FIELDS_MAX = 32;
 /** An etcd dump that begins with this many empty values is treated as a keys-only dump. */
 const EMPTY_VALUES_MAX = 100_000;
+/** A manifest of Kubernetes has one of these members near its start. */
+const MANIFEST_MEMBER = /"(?:apiVersion|kind)"\s*:/;
+const MANIFEST_START_CHARS = 65_536;
 
 /** The first members of the outermost object, from which the format is detected. */
 interface Preview {
@@ -94,11 +102,33 @@ export class ImportFile {
       const cause =
         firstCharacter === '['
           ? '--flatten needs a JSON object or a YAML mapping: import a list of records with --key-column'
-          : '--flatten needs a JSON object or a YAML mapping: if this is YAML, add --format yaml';
+          : '--flatten needs a JSON object or a YAML mapping: if this is YAML or TOML, name it with --format';
       throw new Unreadable(`line ${this.#input.line}`, cause);
     }
-    yield* objectRecords(flattenedMembers(this.#input, separator), this.#options.warn);
+    const manifest = this.#manifestRecords(await this.#peekManifestMembers(), this.#input.line);
+    if (manifest !== undefined) return yield* manifest;
+    yield* objectRecords(flattenedMembers(this.#input, separator), this.#options);
     await this.#input.expect('');
+  }
+
+  /** Returns the members of the whole file if it may be a manifest. Consumes no input. */
+  async #peekManifestMembers(): Promise<readonly JsonMember[]> {
+    if (!MANIFEST_MEMBER.test(await this.#input.lookAhead(MANIFEST_START_CHARS))) return [];
+    const text = await this.#input.lookAhead(Limits.valueBytesMax);
+    if (text.length >= Limits.valueBytesMax) return [];
+    try {
+      checkJsonSyntax(text);
+    } catch (error) {
+      // The reader of the object reports it.
+      if (error instanceof JsonSyntaxError) return [];
+      throw error;
+    }
+    return membersOf(text, FIELDS_MAX + 1);
+  }
+
+  #manifestRecords(members: readonly JsonMember[], line: number): readonly Imported[] | undefined {
+    if (this.#options.keepsManifest === true) return undefined;
+    return manifestRecords(members, `line ${line}`);
   }
 
   #readJson(firstCharacter: string): AsyncGenerator<Imported, void> {
@@ -112,17 +142,18 @@ export class ImportFile {
   }
 
   async #readDotenv(): Promise<Iterable<Imported, void>> {
-    const { format, isNamedEnv = false, envHash } = this.#options;
+    const { format, isNamedEnv = false, envHash, warn } = this.#options;
     const { line: firstLine } = this.#input;
     const max = Limits.valueBytesMax;
     const text = await this.#input.lookAhead(max + 1);
     if (text.length <= max) {
       // Imported lazily, because the package costs start time.
-      const { dotenvRecords } = await import('./dotenv.ts');
+      const { dotenvRecords } = await import('./readers/dotenv.ts');
       return dotenvRecords(text, {
         firstLine,
         isDeclaredAsDotenv: isNamedEnv || format === 'env',
         hash: envHash,
+        warn,
       });
     }
     const cause = `this is not JSON, and a .env file may have at most ${max} characters`;
@@ -143,6 +174,8 @@ export class ImportFile {
     const undecided = new MaybeBase64(format === undefined);
     for await (const itemNumber of this.#input.elements(ARRAY_BRACKETS)) {
       const place = `line ${this.#input.line}, item ${itemNumber}`;
+      if (itemNumber === 1 && /[a-z]/i.test(await this.#input.peek()))
+        throw new Unreadable(place, 'this is not a JSON object: if it is TOML, add --format toml');
       const members = await this.#readRecord(place);
       // The first record decides the format: only Consul's records have `flags`.
       format ??= members.some(([name]) => name.toLowerCase() === 'flags') ? 'consul' : 'export';
@@ -177,7 +210,9 @@ export class ImportFile {
       yield kvstoreRecord(preview.members, `line ${line}`);
       return yield* this.#readExportLines();
     }
-    yield* objectRecords(allMembers, this.#options.warn);
+    const isWhole = preview.endsAt === 'end-of-object';
+    const manifest = isWhole ? this.#manifestRecords(preview.members, line) : undefined;
+    yield* manifest ?? objectRecords(allMembers, this.#options);
   }
 
   /**

@@ -1,7 +1,10 @@
 /** The record type shared by all import formats, and the error for a rejected file. */
+import { isUtf8 } from 'node:buffer';
 import { CommandError } from '../../command-error.ts';
 
+export const TEXT_TYPE = 'text/plain';
 const DOUBTS_MAX = 20;
+const [TAB, CARRIAGE_RETURN, SPACE] = [0x09, 0x0d, 0x20];
 
 export interface Imported {
   /** The record's position in the file, for messages. */
@@ -40,6 +43,20 @@ export function refuseDoubts(doubts: Iterable<string | undefined>): void {
   const found = [...doubts].filter((doubt) => doubt !== undefined);
   if (found.length === 0) return;
   throw new Unreadable('the file is ambiguous', found.slice(0, DOUBTS_MAX).join('. Also, '));
+}
+
+export function textRecord(place: string, key: string, text: string): Imported {
+  return { place, key, value: utf8Of(text, place), contentType: TEXT_TYPE };
+}
+
+/**
+ * The type of a value whose source names none. UTF-8 is text, unless it has control characters other
+ * than white space, as a short protobuf message does.
+ */
+export function typeOfUntyped(value: Uint8Array): Pick<Imported, 'contentType'> {
+  const isControl = (byte: number): boolean =>
+    byte < TAB || (byte > CARRIAGE_RETURN && byte < SPACE);
+  return isUtf8(value) && !value.some(isControl) ? { contentType: TEXT_TYPE } : {};
 }
 
 /** Rejects a lone surrogate, which JSON can express and `Buffer.from` would silently replace. */

@@ -6,7 +6,7 @@
  */
 import { checkFirstJsonValue, JsonSyntaxError } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
-import { decodeChunks, InvalidTextError } from './decode-chunks.ts';
+import { type Chunks, decodeChunks, InvalidTextError } from './decode-chunks.ts';
 import { Unreadable } from './imported.ts';
 
 /**
@@ -37,7 +37,7 @@ export class JsonInput {
    */
   #decodingError: InvalidTextError | undefined;
 
-  constructor(chunks: AsyncIterable<Uint8Array>) {
+  constructor(chunks: Chunks) {
     this.#decodedChunks = decodeChunks(chunks);
   }
 
@@ -150,14 +150,29 @@ export class JsonInput {
   /** `offset` counts from the start of the unread text, so 0 is the next character. */
   #syntaxError({ offset, reason } = new JsonSyntaxError('', 0)): Unreadable {
     const { line, column } = positionAfter(this.#unread.slice(0, offset), this.#position);
-    const cause = offset < this.#unread.length ? reason : 'the file ends in the middle of its JSON';
+    const rest = this.#unread.slice(offset);
+    const cause = rest === '' ? 'the file ends in the middle of its JSON' : reason + remedyAt(rest);
     return new Unreadable(`line ${line}, column ${column}`, cause);
   }
+}
+
+/** Reads a whole text. Of one that is longer than `charsMax`, it returns a part that is longer too. */
+export function readText(chunks: Chunks, charsMax: number): Promise<string> {
+  const input = new JsonInput(chunks);
+  return input.lookAhead(charsMax + 1).finally(() => input.close());
 }
 
 export function recordTooLargeError(line: number): Unreadable {
   const cause = `this is too long for a key and its value, which may have at most ${Limits.valueBytesMax} bytes`;
   return new Unreadable(`line ${line}`, cause);
+}
+
+/** Names the remedy for what other dialects allow. `rest` begins at the syntax error. */
+function remedyAt(rest: string): string {
+  if (/^[/#]/.test(rest)) return ': JSON has no comments, so remove them';
+  if (/^[\]}]/.test(rest)) return ': remove a comma before the bracket, or add what is missing';
+  if (/^[NI'\u201c]/.test(rest)) return ': put text, NaN and Infinity in straight double quotes';
+  return '';
 }
 
 /**

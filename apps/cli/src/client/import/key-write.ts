@@ -7,20 +7,24 @@
  *   2. An unknown outcome stays unknown until an attempt gets a result.
  *   3. Without `ifAbsent`, an unknown outcome is final. Another attempt would have a new idempotency
  *      key, and could overwrite what another program has written since the first.
+ *   4. The request changes only after a schema has refused it, and no attempt may have been applied.
  */
+import { isUtf8 } from 'node:buffer';
 import { type KvClient, KvError } from '@kvstore/client';
-import { isUnknownOutcome } from '../partial-failure.ts';
+import { causeOf, isUnknownOutcome } from '../partial-failure.ts';
 import { isRateLimited } from '../rate-limit.ts';
 import { needsTransaction } from './checks.ts';
-import type { Imported } from './imported.ts';
+import { type Imported, TEXT_TYPE } from './imported.ts';
 
 const DEFAULT_CONTENT_TYPE = 'application/octet-stream';
 /** How long the store remembers an idempotency key, and how much of that time is used for retries. */
 const REMEMBERED_MINUTES = 60;
 const RETRY_MS_MAX = (REMEMBERED_MINUTES / 2) * 60_000;
 
+type Result = 'written' | 'existed' | 'failed';
+
 export class KeyWrite {
-  readonly record: Imported;
+  #record: Imported;
   readonly #ttlSeconds: number | undefined;
   /** Set only with `ifAbsent`, because a put that has one cannot share a request. */
   readonly #idempotencyKey: string | undefined;
@@ -29,11 +33,15 @@ export class KeyWrite {
   error: unknown;
 
   constructor(record: Imported, ttlSeconds: number | undefined, ifAbsent: boolean) {
-    this.record = record;
+    this.#record = record;
     this.#ttlSeconds = ttlSeconds;
     this.#idempotencyKey = ifAbsent
       ? `${crypto.randomUUID()};ttl=${REMEMBERED_MINUTES}m`
       : undefined;
+  }
+
+  get record(): Imported {
+    return this.#record;
   }
 
   get isUnknown(): boolean {
@@ -51,7 +59,23 @@ export class KeyWrite {
     return performance.now() - this.#unknownSinceMs < RETRY_MS_MAX;
   }
 
-  async attempt(kv: KvClient): Promise<'written' | 'existed' | 'failed'> {
+  /** A schema validates only JSON, so text that it refuses is sent again as a JSON string. */
+  async attempt(kv: KvClient): Promise<Result> {
+    const result = await this.#send(kv);
+    const textError = this.error;
+    if (!KvError.is(textError, 'SCHEMA_VIOLATION') || this.isUnknown) return result;
+    const text = this.#record;
+    const jsonString = asJsonString(text);
+    if (jsonString === undefined) return result;
+    this.#record = jsonString;
+    const stringResult = await this.#send(kv);
+    // Of the text `99999`, "must be <= 65535" says more than "must be integer".
+    if (KvError.is(this.error, 'SCHEMA_VIOLATION') && isJsonText(text.value))
+      this.error = bothViolations(textError, this.error);
+    return stringResult;
+  }
+
+  async #send(kv: KvClient): Promise<Result> {
     const startedAtMs = performance.now();
     this.error = undefined;
     try {
@@ -97,4 +121,28 @@ export class KeyWrite {
       ...(idempotencyKey !== undefined && { idempotency_key: idempotencyKey }),
     });
   }
+}
+
+/** Returns undefined unless the record is plain text. Clients and `env` read both forms alike. */
+export function asJsonString(record: Imported): Imported | undefined {
+  const { value, contentType, contentEncoding } = record;
+  if (contentType !== TEXT_TYPE || contentEncoding !== undefined || !isUtf8(value))
+    return undefined;
+  const json = JSON.stringify(Buffer.from(value).toString());
+  return { ...record, value: Buffer.from(json), contentType: 'application/json' };
+}
+
+function isJsonText(value: Uint8Array): boolean {
+  try {
+    JSON.parse(Buffer.from(value).toString());
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function bothViolations(ofText: KvError, ofString: KvError): KvError {
+  if (ofText.message === ofString.message) return ofText;
+  const message = `${ofText.message} Read as a string, ${causeOf(ofString)}`;
+  return new KvError(ofText.code, message, { problem: ofText.details });
 }

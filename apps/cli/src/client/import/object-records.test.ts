@@ -34,6 +34,7 @@ test('a nested file that becomes one key gets a hint', async () => {
 
 test.each([
   ['{"a/b": 1, "a": {"b": 2}}', '"a/b" is given twice'],
+  ['{"a": {"b": 1}, "a": {"c": 2}}', '"a" is given twice'],
   ['[{"a": 1}]', '--flatten needs a JSON object'],
   ['{"a": 1} {"b": 2}', 'line 1'],
   ['{"a":'.repeat(200), 'at most 100 levels'],

@@ -2,9 +2,10 @@
  * Turns the members of a JSON object into keys. A string is stored as plain text. Any other value is
  * stored as JSON, without rounding its numbers.
  */
+import { hash } from 'node:crypto';
 import { minifyJson } from '../json-text.ts';
 import { quoted } from '../quoted.ts';
-import { type Imported, Unreadable, utf8Of } from './imported.ts';
+import { type Imported, textRecord, Unreadable } from './imported.ts';
 import type { JsonInput } from './input.ts';
 
 /**
@@ -22,11 +23,21 @@ export const OBJECT_BRACES = ['{', '}'] as const;
 const NAMES_MAX = 1_000_000;
 const FLATTENED_DEPTH_MAX = 100;
 
+export interface ObjectOptions {
+  /** Set if the members are flattened. */
+  readonly separator?: string | undefined;
+  readonly warn: (message: string) => void;
+}
+
+/**
+ * A key that is given twice is refused. Two flattened paths may give one key if they agree on its
+ * value, as `a.b: 1` and `a: {b: 1}` do in the files of Spring Boot.
+ */
 export async function* objectRecords(
-  members: AsyncIterable<ObjectMember>,
-  warn: (message: string) => void,
+  members: AsyncIterable<ObjectMember> | Iterable<ObjectMember>,
+  { separator, warn }: ObjectOptions,
 ): AsyncGenerator<Imported, void> {
-  const names = new Set<string>();
+  const digestByKey = new Map<string, string | undefined>();
   let lastIsNested = false;
   for await (const { name: key, source, line } of members) {
     const place = `line ${line}`;
@@ -34,19 +45,20 @@ export async function* objectRecords(
     if (source === undefined) {
       throw new Unreadable(place, '"kvs" is a field of etcd; --format object reads it as a key');
     }
-    if (names.has(key)) throw new Unreadable(place, `${quoted(key)} is given twice`);
-    if (names.size < NAMES_MAX) names.add(key);
+    const digest = separator === undefined ? undefined : hash('sha256', source, 'base64');
+    if (digestByKey.has(key)) {
+      if (digest === undefined) throw givenTwiceError(place, key);
+      if (digest === digestByKey.get(key)) continue;
+      const cause = `${quoted(key)} is given twice, with different values: remove one, or choose another --key-separator`;
+      throw new Unreadable(place, cause);
+    }
+    if (digestByKey.size < NAMES_MAX) digestByKey.set(key, digest);
     lastIsNested = /^\{\s*"/.test(source);
     yield source.startsWith('"')
-      ? {
-          place,
-          key,
-          value: utf8Of(JSON.parse(source) as string, place),
-          contentType: 'text/plain',
-        }
+      ? textRecord(place, key, JSON.parse(source) as string)
       : { place, key, value: minifyJson(source), contentType: 'application/json' };
   }
-  if (names.size === 1 && lastIsNested)
+  if (digestByKey.size === 1 && lastIsNested)
     warn('the whole file is one key; --flatten makes a key of each nested value');
 }
 
@@ -64,13 +76,21 @@ export async function* flattenedMembers(
     const cause = `--flatten takes at most ${FLATTENED_DEPTH_MAX} levels of objects: import the file without it`;
     throw new Unreadable(`line ${line}`, cause);
   }
-  let isEmpty = true;
+  const names = new Set<string>();
   for await (const _ of input.elements(OBJECT_BRACES)) {
-    isEmpty = false;
     ({ line } = input);
-    const path = [...parents, await input.readMemberName()];
+    const name = await input.readMemberName();
+    const path = [...parents, name];
+    // Parsers of JSON keep only the last of two objects with one name, so they must not be merged.
+    if (names.has(name)) throw givenTwiceError(`line ${line}`, path.join(separator));
+    if (names.size < NAMES_MAX) names.add(name);
     if ((await input.peek()) === '{') yield* flattenedMembers(input, separator, path);
     else yield { name: path.join(separator), line, source: await input.readValueText() };
   }
-  if (isEmpty && parents.length > 0) yield { name: parents.join(separator), line, source: '{}' };
+  if (names.size === 0 && parents.length > 0)
+    yield { name: parents.join(separator), line, source: '{}' };
+}
+
+function givenTwiceError(place: string, key: string): Unreadable {
+  return new Unreadable(place, `${quoted(key)} is given twice: remove one of them`);
 }

@@ -8,7 +8,7 @@ import { crc32c } from '@kvstore/std';
 import { type JsonMember, membersOf } from '../json-text.ts';
 import { quoted } from '../quoted.ts';
 import { Fields } from './fields.ts';
-import { type Imported, Unreadable, utf8Of } from './imported.ts';
+import { type Imported, typeOfUntyped, Unreadable, utf8Of } from './imported.ts';
 
 /**
  * The target store assigns these fields itself. Only `mod_revision` is passed on, as a description
@@ -56,10 +56,13 @@ export function kvstoreRecord(members: Iterable<JsonMember>, place: string): Imp
   ];
   const [tags, namespace] = [tagsOf(fields), fields.text('namespace')];
   const revision = fields.integer('mod_revision');
+  const value = valueOf(fields);
+  const mayBeText = !contentType && !contentEncoding && fields.text('encoding') !== 'base64';
   return {
     place,
     key,
-    value: valueOf(fields),
+    value,
+    ...(mayBeText && typeOfUntyped(value)),
     ...(contentType && { contentType }),
     ...(contentEncoding && { contentEncoding }),
     ...(tags && { tags }),
@@ -171,11 +174,14 @@ export function consulRecord(members: readonly JsonMember[], place: string): Imp
   const [partition, namespace] = [fields.text('partition'), fields.text('namespace') || 'default'];
   // The key's namespace in Consul, qualified with its partition unless that is the default one.
   const source = partition && partition !== 'default' ? `${partition}/${namespace}` : namespace;
+  const key = fields.text('key') ?? fields.refuseMissing('key');
+  const value =
+    fields.base64('value') ?? (fields.isNull('value') ? EMPTY : fields.refuseMissing('value'));
   return {
     place,
-    key: fields.text('key') ?? fields.refuseMissing('key'),
-    value:
-      fields.base64('value') ?? (fields.isNull('value') ? EMPTY : fields.refuseMissing('value')),
+    key,
+    value,
+    ...typeOfUntyped(value),
     ...(flags > 0n && { tags: { flags: String(flags) } }),
     ...(source !== 'default' && { namespace: source }),
   };
@@ -194,10 +200,12 @@ export function etcdRecord(members: Iterable<JsonMember>, place: string): Import
   const leaseJson = fields.rawJson('lease') ?? '0';
   if (!/^("?)-?\d+\1$/.test(leaseJson)) fields.refuseInvalid('lease', 'a whole number');
   const isLeased = /[1-9]/.test(leaseJson);
+  const value = fields.base64('value') ?? EMPTY;
   return {
     place,
     key: Buffer.from(key).toString(),
-    value: fields.base64('value') ?? EMPTY,
+    value,
+    ...typeOfUntyped(value),
     ...(isLeased && { isLeased: true }),
   };
 }

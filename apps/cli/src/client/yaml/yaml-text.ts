@@ -21,7 +21,7 @@ const USABLE_MEMORY_FRACTION = 0.75;
 /** Text from a web page has these where YAML needs a space: in an indent, or after `:` or `-`. */
 const MISPLACED_NO_BREAK_SPACE = /^ *(?:- )*(?:-|[\w.-]+:)?\u00a0/m;
 const NO_BREAK_SPACE =
-  'this line has a no-break space (U+00A0) where YAML needs a space: replace it';
+  'this line has a no-break space (U+00A0) where YAML needs a space: replace it, or put the text in quotes';
 
 export type Refusal = (place: string, cause: string) => Error;
 
@@ -46,6 +46,7 @@ export class YamlText {
       resolveKnownTags: false,
       stringKeys: true,
       merge: false,
+      intAsBigInt: true,
       // The parser's own check takes quadratic time.
       uniqueKeys: false,
     });
@@ -59,10 +60,14 @@ export class YamlText {
     if (fault !== undefined) this.refuse(...this.#explain(fault));
   }
 
-  /** Such a space is no syntax error, but joins a name and its value into one text. */
-  requireSpaces({ type, source, range }: Scalar.Parsed): void {
-    if (type === 'PLAIN' && MISPLACED_NO_BREAK_SPACE.test(source))
-      this.refuse(range[0], NO_BREAK_SPACE);
+  /**
+   * Such a space is no syntax error, but joins a name and its value into one text. That cannot have
+   * happened to a value that follows its name on the same line.
+   */
+  requireSpaces({ type, source, range: [offset] }: Scalar.Parsed, name?: Scalar.Parsed): void {
+    if (type !== 'PLAIN' || !MISPLACED_NO_BREAK_SPACE.test(source)) return;
+    if (name === undefined || this.lineAt(name.range[0]) !== this.lineAt(offset))
+      this.refuse(offset, NO_BREAK_SPACE);
   }
 
   lineAt(offset: number): number {

@@ -15,6 +15,10 @@ test.each([
   ['a: &x\n  b: 1\nc: *x\nd: 2', '{"a":\n{"b":1},\n"c":{"b":1},\n"d":2}'],
   ['a:\n  <<:\n    b: 1\nc: 2', '{"a":\n{"b":1},\n\n"c":2}'],
   ['%YAML 1.1\n---\n[yes, 2024-01-15, <<]', '\n\n[true,"2024-01-15","<<"]'],
+  ['a: Total:\u00a05 €\nb: -\u00a01', '{"a":"Total:\u00a05 €",\n"b":"-\u00a01"}'],
+  ['[!!float 1, !!float "-2", !!int "3", !!timestamp 2024-01-15]', '[1,-2,3,"2024-01-15"]'],
+  ['[+1, .50, -1.e3, 0o17, 0x20000000000001]', '[1,0.50,-1.0e3,15,9007199254740993]'],
+  ['%YAML 1.1\n---\n[1_000, 0b11, 1:30]', '\n\n[1000,3,90]'],
   ['a: Prix\u00a05', '{"a":"Prix\u00a05"}'],
 ])('%j keeps its values and lines', (yaml, json) => {
   expect(convert(yaml)).toBe(json);
@@ -23,6 +27,8 @@ test.each([
 test.each([
   ['a: 1\na: 2', 'line 2: "a" is given twice'],
   ['zip: 01234', 'put it in quotes'],
+  ['%YAML 1.1\n---\nmode: 0755', 'put it in quotes'],
+  ['a: !!float many', 'does not fit its tag'],
   ['a: .inf', 'put it in quotes'],
   ['glob: *.js', 'the alias "*.js" has no anchor'],
   ['a: &x [*x]', 'inside its own anchor'],

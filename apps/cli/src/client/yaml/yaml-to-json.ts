@@ -13,14 +13,16 @@ import {
   type Scalar,
   type YAMLMap,
 } from 'yaml';
+import { toJsonNumber } from '../json-number.ts';
 import { quoted } from '../quoted.ts';
 import { type Refusal, YamlText } from './yaml-text.ts';
 
 /** A few lines of aliases that refer to each other can stand for gigabytes. */
 export const ALIASED_CHARS_MAX = 16 * 1024 * 1024;
-const JSON_NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?(e[+-]?\d+)?$/i;
+/** YAML 1.1 reads `010` as 8, and YAML 1.2 as 10. Its author may have meant text. */
+const LEADING_ZERO = /^[+-]?0[\d_]/;
 const STANDARD_TAG = 'tag:yaml.org,2002:';
-const JSON_TAGS = /^(!|tag:yaml\.org,2002:(str|int|float|bool|null|map|seq|merge))$/;
+const JSON_TAGS = /^(!|tag:yaml\.org,2002:(str|int|float|bool|null|map|seq|merge|timestamp))$/;
 
 export interface DocumentChoice {
   /** Counts from 1, without the empty documents. If undefined, the text must have only one. */
@@ -71,15 +73,16 @@ class Conversion {
     this.#yaml = yaml;
   }
 
-  node(node: ParsedNode | null): Converted {
+  /** `name` is given for the value of a mapping's member. */
+  node(node: ParsedNode | null, name?: Scalar.Parsed): Converted {
     if (node === null) return { json: 'null' };
     const breaks = this.#lineBreaksUpTo(node.range[0]);
-    const value = isAlias(node) ? this.#resolve(node) : this.#content(node);
+    const value = isAlias(node) ? this.#resolve(node) : this.#content(node, name);
     // The lines of an alias's content were counted at its anchor.
     return { ...value, json: breaks + (isAlias(node) ? oneLine(value.json) : value.json) };
   }
 
-  #content(node: Exclude<ParsedNode, Alias.Parsed>): Converted {
+  #content(node: Exclude<ParsedNode, Alias.Parsed>, name?: Scalar.Parsed): Converted {
     const anchor: { value?: Converted } = {};
     if (node.anchor !== undefined) this.#anchors.set(node.anchor, anchor);
     if (node.tag !== undefined && !JSON_TAGS.test(node.tag)) this.#refuseTag(node, node.tag);
@@ -90,7 +93,7 @@ class Conversion {
       const items = node.items.map((item) => this.node(item));
       anchor.value = { json: `[${items.map(({ json }) => json).join()}]`, items };
     } else {
-      this.#yaml.requireSpaces(node);
+      this.#yaml.requireSpaces(node, name);
       anchor.value = { json: this.#scalar(node) };
     }
     return anchor.value;
@@ -131,7 +134,7 @@ class Conversion {
       if (members.has(name))
         this.#yaml.refuse(range[0], `${quoted(name)} is given twice: remove one of them`);
       const label = `${this.#lineBreaksUpTo(range[0])}${JSON.stringify(name)}:`;
-      members.set(name, label + this.node(value).json);
+      members.set(name, label + this.node(value, key as Scalar.Parsed).json);
     }
     for (const mapping of merged) {
       for (const [name, json] of mapping) if (!members.has(name)) members.set(name, oneLine(json));
@@ -154,11 +157,16 @@ class Conversion {
   #scalar({ value, source, range, tag }: Scalar.Parsed): string {
     // YAML 1.1 reads some texts as dates, and `<<` as a symbol.
     if (value instanceof Date || typeof value === 'symbol') return JSON.stringify(source);
+    // The parser takes only a number with a point or an exponent as a float, unlike the specification.
+    const isFloat = tag === `${STANDARD_TAG}float` && toJsonNumber(source) !== undefined;
     const isMistagged = typeof value === 'string' && /:(int|float|bool|null)$/.test(tag ?? '');
-    if (isMistagged)
+    if (isMistagged && !isFloat)
       this.#yaml.refuse(range[0], `${quoted(source)} does not fit its tag: remove the tag`);
-    if (typeof value !== 'number') return JSON.stringify(value);
-    if (JSON_NUMBER.test(source)) return source;
+    const isInteger = typeof value === 'bigint';
+    if (!isFloat && !isInteger && typeof value !== 'number') return JSON.stringify(value);
+    const json = toJsonNumber(source);
+    if (json !== undefined) return json;
+    if (isInteger && !LEADING_ZERO.test(source)) return String(value);
     return this.#yaml.refuse(
       range[0],
       `JSON cannot hold ${quoted(source)} as it is written: put it in quotes, or write a decimal number`,

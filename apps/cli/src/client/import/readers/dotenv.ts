@@ -4,9 +4,9 @@
  * time, and such a file is rejected. Messages omit the values, which may be secrets.
  */
 import { parse } from 'dotenv';
-import { type Imported, Unreadable } from './imported.ts';
+import { type Imported, textRecord, Unreadable } from '../imported.ts';
+import { lastAssignments } from './assignments.ts';
 
-const NAMES_MAX = 100_000;
 const BLANK_OR_COMMENT = /^\s*(?:#|$)/;
 /** Matches up to the start of the value. Captures the separator, and the opening quote if there is one. */
 const BEFORE_VALUE = /^[^=:]*([=:])\s*(["'`])?/;
@@ -25,6 +25,7 @@ export interface DotenvOptions {
   readonly isDeclaredAsDotenv: boolean;
   /** `--env-hash`: what a `#` within an unquoted word is. */
   readonly hash: 'text' | 'comment' | undefined;
+  readonly warn: (message: string) => void;
 }
 
 /** One line, or the lines that a quoted value spans. */
@@ -37,16 +38,11 @@ interface Statement {
 
 /** Returns a record for each name, with the last value assigned to it. Throws `Unreadable`. */
 export function dotenvRecords(file: string, options: DotenvOptions): Iterable<Imported, void> {
-  const records = new Map<string, Imported>();
-  for (const statement of statementsOf(file.replaceAll(/\r\n?/g, '\n'), options.firstLine)) {
-    const { place } = statement;
-    const [key, value] = assignmentOf(statement, records.size === 0, options);
-    records.delete(key);
-    records.set(key, { place, key, value: Buffer.from(value), contentType: 'text/plain' });
-    if (records.size > NAMES_MAX)
-      throw new Unreadable(place, `a .env file may have at most ${NAMES_MAX} names: split it`);
-  }
-  return records.values();
+  const statements = statementsOf(file.replaceAll(/\r\n?/g, '\n'), options.firstLine);
+  const records = statements.map((statement, index) =>
+    textRecord(statement.place, ...assignmentOf(statement, index === 0, options)),
+  );
+  return lastAssignments(records, options.warn);
 }
 
 function* statementsOf(file: string, firstLine: number): Generator<Statement, void> {
@@ -95,7 +91,7 @@ function assignmentOf(
   }
   if (!isDeclaredAsDotenv && FOREIGN_ESCAPE.test(text)) {
     throw refusal(
-      `${key} has an escape of Java properties or TOML, which cannot be read: convert the file to JSON, or keep the backslashes with --format env`,
+      `${key} has an escape of Java properties or TOML: add --format properties or --format toml, or keep the backslashes with --format env`,
     );
   }
   if (quoting === 'closed' || hash === 'comment') return [key, value];

@@ -1,8 +1,8 @@
 /** A YAML file for `import`, which reads it as the same data in JSON. */
-import { Unreadable } from './imported.ts';
-import { JsonInput } from './input.ts';
-import { isJson } from './json-records.ts';
-import { bytesOf, isRegularFile, type Source } from './source.ts';
+import { Unreadable } from '../imported.ts';
+import { readText } from '../input.ts';
+import { isJson } from '../json-records.ts';
+import { bytesOf, isRegularFile, type Source } from '../source.ts';
 
 interface ConvertedYaml {
   readonly source: Source;
@@ -19,10 +19,9 @@ export async function isYamlFile(path: string): Promise<boolean> {
 /** `document` is the value of `--document`. */
 export async function readYamlFile(path: string, document?: number): Promise<ConvertedYaml> {
   // Imported lazily, because the parser costs start time.
-  const { YAML_CHARS_MAX } = await import('../yaml/yaml-text.ts');
-  const { yamlToJson } = await import('../yaml/yaml-to-json.ts');
-  const input = new JsonInput(bytesOf(path));
-  const text = await input.lookAhead(YAML_CHARS_MAX + 1).finally(() => input.close());
+  const { YAML_CHARS_MAX } = await import('../../yaml/yaml-text.ts');
+  const { yamlToJson } = await import('../../yaml/yaml-to-json.ts');
+  const text = await readText(bytesOf(path), YAML_CHARS_MAX);
   const choice = { number: document, remedy: 'choose one with --document N, counting from 1' };
   const json = yamlToJson(text, (place, cause) => new Unreadable(place, cause), choice);
   if (!/^\s*([[{]|$)/.test(json))
