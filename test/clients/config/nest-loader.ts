@@ -1,6 +1,6 @@
 /** `@nestjs/config` makes a provider of the factory. `test/package/examples.ts` runs the loader with that package. */
 import 'reflect-metadata';
-import { configLoader } from '@kvstore/client/nestjs';
+import { configLoader } from '@kvstore/client/nest';
 import { eventually } from '@kvstore/testing';
 import { Test } from '@nestjs/testing';
 import type { Clients } from '../coordination/clients.ts';

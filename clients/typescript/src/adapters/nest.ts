@@ -22,6 +22,7 @@ import {
 } from '../model/checks.ts';
 import { KvError } from '../model/errors.ts';
 
+export { configLoader } from './nest/config-loader.ts';
 export { KvThrottlerStorage } from './nest/throttler-storage.ts';
 export type { KvThrottlerOptions } from './nest/throttler-storage.ts';
 

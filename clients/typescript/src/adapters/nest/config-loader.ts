@@ -3,11 +3,11 @@
  * `ConfigModule.forRoot({ load: [registerAs('app', configLoader(kv, 'app/', { schema }))] })`.
  */
 import { Logger, type OnApplicationShutdown } from '@nestjs/common';
-import { setMember } from '../config/merge.ts';
-import type { ConfigOptions } from '../config/options.ts';
-import { messageOf } from '../coordination/error-message.ts';
-import type { KvClient } from '../kv-client.ts';
-import { checkObject, rule } from '../model/checks.ts';
+import { setMember } from '../../config/merge.ts';
+import type { ConfigOptions } from '../../config/options.ts';
+import { messageOf } from '../../coordination/error-message.ts';
+import type { KvClient } from '../../kv-client.ts';
+import { checkObject, rule } from '../../model/checks.ts';
 
 const checkClient = rule(
   'a KvClient',
