@@ -24,6 +24,7 @@ import { benchSoak } from './soak.ts';
 import { benchStart } from './start.ts';
 import { benchSubscriptions } from './subscriptions.ts';
 import { benchThroughput } from './throughput.ts';
+import { benchTimes } from './times.ts';
 import { benchTraces } from './traces.ts';
 import { benchTuning } from './tuning.ts';
 import { benchUploads } from './uploads.ts';
@@ -43,6 +44,7 @@ const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<u
   analytics: benchAnalytics,
   graphs: benchGraphs,
   series: benchSeries,
+  times: benchTimes,
   subscriptions: benchSubscriptions,
   sinks: benchSinks,
   idle: benchIdle,

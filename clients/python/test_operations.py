@@ -37,6 +37,19 @@ class Operations(unittest.TestCase):
             self.kv.put_many({'a': 1, 'k' * 2000: 2})
         self.assertEqual(raised.exception.key, 'k' * 2000)
 
+    def test_reads_and_a_watch_at_a_time(self):
+        self.kv.put('a', 1)
+        then = self.kv.get('a').updated_at
+        # After this read, every write has a later time.
+        self.assertEqual(self.kv.count(time=then), 1)
+        self.kv.put_many({'a': 2, 'b': 3})
+        self.assertEqual((self.kv.get('a', time=then).value, self.kv.get('b', time=then.isoformat())), (1, None))
+        self.assertEqual(([entry.value for entry in self.kv.list(time=then)], list(self.kv.keys(time=then))), ([1], ['a']))
+        with self.kv.watch('b', time=then) as watch:
+            self.assertEqual(next(watch).key, 'b')
+        with self.assertRaisesRegex(KvError, 'no time zone'):
+            self.kv.get('a', time=then.replace(tzinfo=None))
+
     def test_bounds_and_revisions_of_listings(self):
         then = max(self.kv.put_many({key: key for key in ('a/1', 'a/2', 'a/3', 'b')}))
         self.assertEqual(self.kv.delete_range('a/', start='a/3'), 1)

@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import math
-from typing import Any, Iterable, Mapping, Optional
+from datetime import datetime, timezone
+from typing import Any, Iterable, Mapping, Optional, Union
 
 from ._errors import invalid
+
+ReadTime = Union[datetime, str]
 
 
 class _NoPrefix(str):
@@ -69,3 +72,14 @@ def check_deleted_range(prefix: str, start: Optional[str], end: Optional[str]) -
         if key == '' and key is not NO_PREFIX:
             raise invalid(f'{name} is empty, so it would not limit the delete: give it a value, or leave it out')
     return check_range(prefix, start, end)
+
+
+def check_time(time: Optional[ReadTime]) -> Optional[str]:
+    """The text of a read's `time`. The store checks the syntax of a string."""
+    if time is None or (isinstance(time, str) and time != ''):
+        return time
+    if not isinstance(time, datetime):
+        raise invalid(f"time must be a datetime, or a timestamp such as '2026-12-23T02:10:00Z', not {time!r}")
+    if time.utcoffset() is None:
+        raise invalid('time has no time zone: pass tzinfo, or call astimezone() for the local one')
+    return time.astimezone(timezone.utc).isoformat(timespec='milliseconds')

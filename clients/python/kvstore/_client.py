@@ -14,7 +14,7 @@ from ._api import Api, escape
 from ._backoff import backoff
 from ._batch import ITEMS_MAX, run_batch
 from ._bulk_write import BulkWrite, batches
-from ._checks import NO_PREFIX, check_count, check_deleted_range, check_keys, check_range, check_text
+from ._checks import NO_PREFIX, ReadTime, check_count, check_deleted_range, check_keys, check_range, check_text, check_time
 from ._counter import Counter
 from ._entry import SMALL_MAX, Entry, encode_value, kept_format, put_fields, value_fields
 from ._errors import KvError, invalid
@@ -77,13 +77,14 @@ class KvClient:
         key: str,
         *,
         revision: Optional[int] = None,
+        time: Optional[ReadTime] = None,
         consistency: Optional[Consistency] = None,
         min_revision: Optional[int] = None,
     ) -> Optional[Entry]:
-        """None when there is no such key. `revision` reads the key as it was then."""
-        if revision is None:
+        """None when there is no such key. `revision` or `time` reads the key as it was then."""
+        if revision is None and time is None:
             return self.get_many([key], consistency=consistency, min_revision=min_revision)[0]
-        query, accept = _read_fields(revision, consistency, min_revision), 'application/vnd.kvstore.entry+json'
+        query, accept = _read_fields(revision, time, consistency, min_revision), 'application/vnd.kvstore.entry+json'
         stored = self._call_for_key('GET', key, query, {'accept': accept})
         return None if stored is None else self._api.for_read(consistency, revision).complete(stored)
 
@@ -92,7 +93,7 @@ class KvClient:
     ) -> List[Optional[Entry]]:
         """In the order of the keys."""
         left = check_keys('get', keys)
-        fields = _read_fields(None, consistency, min_revision)
+        fields = _read_fields(None, None, consistency, min_revision)
         entries: List[Optional[Entry]] = []
         api, count = self._api.for_read(consistency), ITEMS_MAX
         while left:
@@ -248,11 +249,12 @@ class KvClient:
         reverse: bool = False,
         limit: Optional[int] = None,
         revision: Optional[int] = None,
+        time: Optional[ReadTime] = None,
         consistency: Optional[Consistency] = None,
         min_revision: Optional[int] = None,
     ) -> Listing[Entry]:
         """Entries in the order of their keys, of one revision: those with the prefix, from `start` on and before `end`."""
-        query = {**check_range(prefix, start, end), **_read_fields(revision, consistency, min_revision)}
+        query = {**check_range(prefix, start, end), **_read_fields(revision, time, consistency, min_revision)}
         query.update(_direction(reverse))
         api = with_creators_context(self._api.for_read(consistency, revision))
         entries: Listing[Entry] = Listing(api, '/keys', query, limit, lambda each: api.complete(each, entries.revision))
@@ -267,6 +269,7 @@ class KvClient:
         reverse: bool = False,
         limit: Optional[int] = None,
         revision: Optional[int] = None,
+        time: Optional[ReadTime] = None,
         consistency: Optional[Consistency] = None,
         min_revision: Optional[int] = None,
         every: Optional[int] = None,
@@ -274,7 +277,7 @@ class KvClient:
         """As `list`, without reading the values. `every=N`: only the first key and each Nth after it, to split the range."""
         if check_count('every', every) == 0:
             raise invalid('every must be 1 or more: leave it out for all keys')
-        query = {**check_range(prefix, start, end), **_read_fields(revision, consistency, min_revision)}
+        query = {**check_range(prefix, start, end), **_read_fields(revision, time, consistency, min_revision)}
         query.update(_direction(reverse), keys_only='true')
         api = with_creators_context(self._api)
         return Listing(api, '/keys', {**query, 'every': check_count('every', every)}, limit, lambda stored: str(stored['key']))
@@ -286,11 +289,12 @@ class KvClient:
         start: Optional[str] = None,
         end: Optional[str] = None,
         revision: Optional[int] = None,
+        time: Optional[ReadTime] = None,
         consistency: Optional[Consistency] = None,
         min_revision: Optional[int] = None,
     ) -> int:
         """How many keys `list` would have."""
-        query = {**check_range(prefix, start, end), **_read_fields(revision, consistency, min_revision)}
+        query = {**check_range(prefix, start, end), **_read_fields(revision, time, consistency, min_revision)}
         return int(self._api.call('GET', '/keys', {**query, 'count_only': 'true'})['count'])
 
     def history(self, key: str, *, limit: Optional[int] = None) -> Listing[Entry]:
@@ -311,13 +315,15 @@ class KvClient:
         end: Optional[str] = None,
         consistency: Optional[Consistency] = None,
         current: bool = False,
+        time: Optional[ReadTime] = None,
     ) -> Watch:
         """Changes in order and once, also over interruptions. What is written after this call is delivered.
 
         It takes a prefix or bounds, not both. With `consistency='eventual'`, a standby serves it too.
         With `current`, it begins with the existing keys, and outlasts a gap in history.
+        With `time`, it begins with the changes after that time.
         """
-        return Watch(self, prefix, from_revision, start, end, consistency, current)
+        return Watch(self, prefix, from_revision, start, end, consistency, current, time)
 
     def lease(self, ttl: int, *, margin: float = 0) -> Lease:
         """A lease that a thread renews until it is released. It counts as lost `margin` seconds before it can expire."""
@@ -392,12 +398,15 @@ def put_alone(
     return int(api.call('PUT', path, query, headers=headers, data=data)['revision'])
 
 
-def _read_fields(revision: Optional[int], consistency: Optional[str], min_revision: Optional[int]) -> dict[str, Any]:
+def _read_fields(
+    revision: Optional[int], time: Optional[ReadTime], consistency: Optional[str], min_revision: Optional[int]
+) -> dict[str, Any]:
     if check_count('revision', revision) == 0:
         # The store would read the present.
         raise invalid('revisions begin at 1: leave revision out to read the present')
     return {
         'revision': check_count('revision', revision),
+        'time': check_time(time),
         'consistency': None if consistency is None else check_text('consistency', consistency),
         'min_revision': check_count('min_revision', min_revision),
     }

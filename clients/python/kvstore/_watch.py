@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, NoReturn, Optional
 from urllib.parse import urlencode
 
 from ._api import escape
-from ._checks import check_range
+from ._checks import ReadTime, check_range, check_time
 from ._entry import Entry, parse_entry
 from ._errors import KvError, invalid
 from ._events import Batch, Event
@@ -44,9 +44,13 @@ class Watch:
         end: Optional[str] = None,
         consistency: Optional[str] = None,
         current: bool = False,
+        start_time: Optional[ReadTime] = None,
     ):
         if not isinstance(current, bool):
             raise invalid(f'current must be True or False, not {current!r}')
+        if start_time is not None and (from_revision is not None or current):
+            raise invalid('time cannot be combined with from_revision or current: pass only one start')
+        self._start_time = check_time(start_time)
         self._api = client._api.for_read(consistency)
         self._consistency = consistency
         self._bounds = check_range(prefix, start, end)
@@ -152,6 +156,8 @@ class Watch:
             query['current'] = 'true'
         if self._revision is not None:
             query['from_revision'] = self._revision
+        elif self._start_time is not None:
+            query['time'] = self._start_time
         try:
             self._response = self._api.gateways.stream(f'{self._path}?{urlencode(query)}', self._api.token, _SILENCE, self._connected)
             self._read()

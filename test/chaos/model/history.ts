@@ -179,6 +179,8 @@ export interface WatchQuery {
   readonly previous: boolean;
   /** Undefined to begin with a snapshot. */
   readonly fromRevision: number | undefined;
+  /** A time whose revision is `fromRevision`. The watch names it until it has a message. */
+  readonly time?: string | undefined;
   /** Asks for a snapshot in place of lost history, as a program does that has saved its position. */
   readonly mayStartOver?: boolean;
   /** Makes the client take the snapshot from `batches()`, and not from a view. */

@@ -32,6 +32,19 @@ export function testWatch(session: Session): void {
     expect(changes()).toEqual([...expected, 'delete tests/0  ', '']);
   });
 
+  test('--time reads the keys as they were, and starts a watch and the feed there', async () => {
+    await kv.put('timed/a', 'old');
+    const time = (await kv.get('timed/a'))?.updatedAt.toISOString() ?? '';
+    const run = async (...words: string[]) => (await kvstore([...words, '--time', time])).stdout;
+    // After this read, every write has a later time.
+    expect(await run('get', 'timed/a')).toBe('old');
+    await kv.put('timed/b', 'new');
+    expect(await run('ls', 'timed/')).toBe('timed/a\n');
+    expect(await run('export', 'timed/', '--namespace', 'default')).not.toContain('timed/b');
+    expect(await run('watch', 'timed/', '--count', '1')).toContain('timed/b');
+    expect(await run('changes', '--prefix', 'timed/')).toContain('timed/b');
+  });
+
   test.each([50, 150, 300])(
     'a signal ends a watch just as its program exits (%d)',
     async (steps) => {

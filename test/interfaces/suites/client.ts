@@ -49,6 +49,17 @@ export function testClient(store: Store): void {
     expect(entry?.tags).toEqual({ 'a.b': 'é = 1' });
   });
 
+  test('a time after the last write keeps its revision, and a future one is refused', async () => {
+    const { revision } = await kv.put('timed', 1);
+    const time = new Date(Number((await kv.get('timed'))?.updatedAt) + 20);
+    const first = await kv.listPage('timed', { time });
+    await kv.put('timed', 2);
+    expect([first.revision >= revision, first.items[0]?.value]).toEqual([true, 1]);
+    expect(await kv.listPage('timed', { time })).toEqual(first);
+    const tomorrow = new Date(Number(time) + 86_400_000);
+    await expect(kv.get('timed', { time: tomorrow })).rejects.toThrow('is in the future');
+  });
+
   test('every key can be named', async () => {
     const keys = ['a/b', '/', '//x/', '..', '.', 'a?b#c', '%2F', 'é\u0000', ' ', '+'];
     for (const key of keys) await kv.put(key, key);

@@ -83,7 +83,8 @@ export class GraphqlContext {
     args: RequestFields<Name>,
     pagePoint?: ReadPoint,
   ): Promise<ReplyOf<Name>> {
-    return this.#run(name, { ...requestOf(name, args), ...pagePoint, count_only: true }, false);
+    const point = pagePoint && { ...pagePoint, time: '' };
+    return this.#run(name, { ...requestOf(name, args), ...point, count_only: true }, false);
   }
 
   async #run<Name extends OperationName>(

@@ -41,6 +41,7 @@ export interface GetMessage extends KeyName {
   readonly consistency: number;
   readonly min_revision: number;
   readonly revision: number;
+  readonly time: string;
 }
 
 export interface DeleteMessage extends KeyName {
@@ -100,6 +101,7 @@ export function readGet(bytes: Buffer): GetMessage {
     consistency: 0,
     min_revision: 0,
     revision: 0,
+    time: '',
   };
   return readKeyedMessage(bytes, message, readGetField);
 }
@@ -194,6 +196,9 @@ function readGetField(
       break;
     case 5:
       if (reader.matchOrSkip(VARINT)) message.revision = reader.uint64();
+      break;
+    case 6:
+      if (reader.matchOrSkip(BYTES)) message.time = reader.text();
       break;
     default:
       reader.skip();

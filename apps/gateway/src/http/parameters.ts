@@ -49,6 +49,11 @@ export function revisionOf(query: Query, name: string): Revision | undefined {
   return value === undefined ? undefined : revision(value);
 }
 
+/** An empty `time`, as from a variable that is not set, would read the present. */
+export function refuseEmptyTime(): never {
+  return refuseParameter('time is empty: leave it out to read the present');
+}
+
 export function booleanOf(query: Query, name: string): boolean {
   const text = query.get(name);
   if (text === undefined || text === 'false') return false;

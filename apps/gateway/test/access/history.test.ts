@@ -103,6 +103,33 @@ describe.each([
     expect(await codesOf(kv, readsAt(folder, before))).toEqual(['OK']);
   });
 
+  test('reads at a time for two minutes, and learns nothing about earlier times', async () => {
+    const startMs = store.gateway.client.nowMs;
+    const listAt = (ms: number, prefix = folder) =>
+      kv.call('List', { prefix, time: new Date(startMs + ms).toISOString() });
+    const refusalAt = (ms: number) => listAt(ms).catch(({ message }: KvError) => message);
+    const { after } = await replaceSecrets(folder);
+    pass(1_000);
+    expect((await listAt(0)).revision).toBe(after);
+    await expect(listAt(0, 'secret/')).rejects.toThrow('kvstore:list');
+    const beforeHistory = await refusalAt(-1);
+    expect(beforeHistory).toContain('kvstore:history');
+    pass(TWO_MINUTES);
+    // Its revision is still current, but an answer would show that nobody has written since.
+    expect(await refusalAt(0)).toBe(beforeHistory);
+    await store.admin.put(phone, {});
+    pass(TWO_MINUTES + 10_000);
+    await store.setRole(role, `kvstore:*:${keys}`, `kvstore:history:${folder}kept`);
+    await expect(listAt(0)).rejects.toMatchObject(TOO_OLD);
+    await store.setRole(role, `kvstore:*:${keys}`, `kvstore:history:${keys}`);
+    expect((await listAt(0)).revision).toBe(after);
+  });
+
+  test('is not told where history begins in a namespace that it may not read', async () => {
+    const read = kv.namespace('other').count('', { time: new Date(0) });
+    await expect(read).rejects.toThrow('kvstore:read');
+  });
+
   test('gets the versions of a key from the horizon on, also with an earlier cursor', async () => {
     const { after } = await replaceSecrets(folder);
     const { next_cursor: cursor = '' } = await kv.call('History', { key: phone, limit: 1 });

@@ -43,11 +43,11 @@ const questions: Readonly<Record<string, (request: Fields) => Question | undefin
     return {
       document: `query (
       $prefix: String, $start: String, $end: String, $delimiter: String, $every: Int, $first: Int, $after: String, $reverse: Boolean,
-      $namespace: String, $revision: BigInt, $consistency: Consistency, $minRevision: BigInt
+      $namespace: String, $revision: BigInt, $time: String, $consistency: Consistency, $minRevision: BigInt
     ) {
       keys(
         prefix: $prefix, start: $start, end: $end, delimiter: $delimiter, every: $every, first: $first, after: $after, reverse: $reverse,
-        namespace: $namespace, revision: $revision, consistency: $consistency, minRevision: $minRevision
+        namespace: $namespace, revision: $revision, time: $time, consistency: $consistency, minRevision: $minRevision
       ) {
         revision
         ${countOnly ? 'totalCount' : `prefixes pageInfo { hasNextPage endCursor } nodes { ${keysOnly ? KEY : ENTRY} }`}

@@ -36,6 +36,7 @@ test('a put is read back with the declared field names', async () => {
     consistency: 'LINEARIZABLE',
     min_revision: 0,
     revision: 0,
+    time: '',
   } as const;
   const found = await served.run('Get', request, call);
   expect(isFailure(found)).toBe(false);

@@ -279,19 +279,20 @@ export function buildIncrementItem(
   return { ...baseItemOf(target, options), operation, singleKeyCall: undefined };
 }
 
-/** Builds the item for a read. A read at a given `revision` always uses the single-key request. */
+/** Builds the item for a read. A read at a given `revision` or `time` always uses the single-key request. */
 export function buildGetItem(target: NamespacedKey, options: ReadOptions): GetItem {
   checkName(target.key, 'the key');
   checkOptions(options, READ_RULES);
   const read = readRequestFields(options);
-  const { consistency = '', min_revision: minRevision = '', revision } = read;
+  const { consistency = '', min_revision: minRevision = '' } = read;
+  const readsPast = read.revision !== undefined || read.time !== undefined;
   return {
     ...baseItemOf(target, options),
     scope: `${target.namespace} ${consistency} ${minRevision}`,
-    needsOwnRequest: revision !== undefined,
+    needsOwnRequest: readsPast,
     requestFields: read,
     singleKeyCall:
-      isDotSegment(target.key) && revision === undefined
+      isDotSegment(target.key) && !readsPast
         ? undefined
         : {
             buildRequest: () => ({

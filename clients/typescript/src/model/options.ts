@@ -15,6 +15,7 @@ import {
 } from './checks.ts';
 import { checkDuration, checkTimeout, type Duration } from './duration.ts';
 import { guard } from './guards.ts';
+import { checkReadTime, type ReadTime, timeField } from './read-time.ts';
 
 /** Options that every call accepts. */
 export interface CallOptions {
@@ -76,6 +77,8 @@ export interface ReadOptions extends CallOptions {
   readonly minRevision?: number;
   /** Reads the state as of this revision. */
   readonly revision?: number;
+  /** Reads the state as of this time: that of the last revision at or before it. Excludes `revision`. */
+  readonly time?: ReadTime;
   /**
    * Values above 320 KiB are not read: `entry.size` says how large they are, and `entry.stream()`
    * reads them. By default, all values are read.
@@ -124,6 +127,7 @@ export const READ_RULES: Rules = {
   consistency: rule(`one of ${CONSISTENCIES.join(', ')}`, (value) => CONSISTENCIES.includes(value)),
   minRevision: checkCount,
   revision: checkCount,
+  time: checkReadTime,
 };
 
 export const LIST_RULES: Rules = {
@@ -221,10 +225,11 @@ export function leaseField({ lease }: Pick<SetOptions, 'lease'>): { readonly lea
   return lease === undefined ? {} : { lease: typeof lease === 'number' ? lease : lease.id };
 }
 
-export function readRequestFields({ consistency, minRevision, revision }: ReadOptions) {
+export function readRequestFields({ consistency, minRevision, revision, time }: ReadOptions) {
   return {
     ...(consistency && { consistency }),
     ...(minRevision && { min_revision: minRevision }),
     ...(revision && { revision }),
+    ...timeField(time),
   };
 }

@@ -5,6 +5,7 @@
 import type { OperationName, ReplyOf, RequestOf } from '../http/operation-call.ts';
 import { checkCount, checkOptions, checkText, type Rules } from '../model/checks.ts';
 import { CALL_RULES, type CallOptions } from '../model/options.ts';
+import { checkReadTime, type ReadTime, timeField } from '../model/read-time.ts';
 
 /** The part of the client that this module needs. */
 export interface Caller {
@@ -22,6 +23,7 @@ export interface UsageOptions extends CallOptions {
   /** The maximum number of `groups`: 100 by default, at most 1,000. */
   readonly limit?: number;
   readonly revision?: number;
+  readonly time?: ReadTime;
 }
 
 export interface Usage {
@@ -51,6 +53,7 @@ export interface AggregateOptions extends CallOptions {
    */
   readonly groupBy?: string;
   readonly revision?: number;
+  readonly time?: ReadTime;
 }
 
 /** Only `count` is set if no number was aggregated. */
@@ -72,15 +75,15 @@ export interface Aggregate extends Figures {
   readonly revision: number;
 }
 
-const SCAN_RULES: Rules = { ...CALL_RULES, revision: checkCount };
+const SCAN_RULES: Rules = { ...CALL_RULES, revision: checkCount, time: checkReadTime };
 const GROUPS_DEFAULT = 100;
 
 export async function usageOf(kv: Caller, prefix: string, options: UsageOptions): Promise<Usage> {
   checkText(prefix, 'the prefix');
   checkOptions(options, { ...SCAN_RULES, delimiter: checkText, limit: checkCount });
   // In a request, 0 stands for the default limit, and for the current revision.
-  const { delimiter = '/', limit = 0, revision = 0, ...callOptions } = options;
-  const request = { prefix, delimiter, limit, revision, paged: true };
+  const { delimiter = '/', limit = 0, revision = 0, time, ...callOptions } = options;
+  const request = { prefix, delimiter, limit, revision, ...timeField(time), paged: true };
   let usage: Usage = { keys: 0, bytes: 0, groups: [], revision };
   for await (const page of replyPages(kv, 'Usage', request, callOptions)) {
     const { keys, bytes, groups } = page as Usage;
@@ -104,8 +107,21 @@ export async function aggregateOf(
 ): Promise<Aggregate> {
   checkText(prefix, 'the prefix');
   checkOptions(options, { ...SCAN_RULES, field: checkText, groupBy: checkText });
-  const { field = '', groupBy = '', revision: requestedRevision = 0, ...callOptions } = options;
-  const request = { prefix, field, group_by: groupBy, revision: requestedRevision, paged: true };
+  const {
+    field = '',
+    groupBy = '',
+    revision: requestedRevision = 0,
+    time,
+    ...callOptions
+  } = options;
+  const request = {
+    prefix,
+    field,
+    group_by: groupBy,
+    revision: requestedRevision,
+    ...timeField(time),
+    paged: true,
+  };
   // Keyed by the JSON text of each group's value, which is how the store reports it.
   const groups = new Map<string, Figures>();
   const skipped = new Map<string, Aggregate['skipped'][number]>();

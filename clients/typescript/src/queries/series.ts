@@ -20,6 +20,7 @@ import {
 import { checkDuration, type Duration, millisecondsOf, wholeSeconds } from '../model/duration.ts';
 import { type Checked, checkGuards } from '../model/guards.ts';
 import { CALL_RULES, type CallOptions } from '../model/options.ts';
+import { checkReadTime, type ReadTime, timeField } from '../model/read-time.ts';
 import { type Caller, replyPages } from './analytics.ts';
 import { SampleClock } from './sample-clock.ts';
 
@@ -61,6 +62,8 @@ export interface SeriesReadOptions extends TimeRange, CallOptions {
   /** The function that computes the value of a bucket. Default: `avg`. */
   readonly aggregate?: SeriesAggregate;
   readonly revision?: number;
+  /** Reads the series as it was stored at this time. `from` and `to` select its samples. */
+  readonly time?: ReadTime;
   /** Newest first. */
   readonly reverse?: boolean;
   /** The maximum number of samples or buckets. */
@@ -107,6 +110,7 @@ const LATEST_RULES: Rules = {
   step: checkStep,
   aggregate: checkText,
   revision: checkCount,
+  time: checkReadTime,
 };
 const READ_RULES: Rules = { ...LATEST_RULES, reverse: checkBoolean, limit: checkCount };
 
@@ -172,6 +176,7 @@ export class Series {
       step,
       aggregate,
       revision = 0,
+      time: storedAt,
       reverse,
       limit = Infinity,
       ...callOptions
@@ -180,6 +185,7 @@ export class Series {
       name: this.name,
       limit: Math.min(limit, PAGE_SIZE),
       revision,
+      ...timeField(storedAt),
       from: from === undefined ? '' : String(Number(from)),
       to: to === undefined ? '' : String(Number(to)),
       step: step === undefined ? '' : `${millisecondsOf(step)}ms`,

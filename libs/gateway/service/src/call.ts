@@ -52,6 +52,7 @@ import type {
   OutputOf,
   GatewayContext,
 } from './operations/operation.ts';
+import { withTime } from './operations/reads-at-time.ts';
 import { coreTraits, type OperationTraits } from './operations/traits.ts';
 import type { GatewayIdentity } from './status/cluster-status.ts';
 
@@ -142,6 +143,7 @@ export class Calls {
     // Reserve memory for the reply of a read, unless its handler does so itself.
     if (isDeclaredRead(name) && traits.reservesMemory !== true)
       handler = withReplyReservation(handler);
+    handler = withTime(name, handler);
     const audit = this.#parts.audit?.forOperation(protocol, name, traits.audit);
     const monitor = this.#parts.monitor.monitorFor(protocol, label, traits);
     return this.#endpointOf({ name, handler, codec, monitor, audit, traits });

@@ -133,6 +133,7 @@ export type {
   WholeListing,
 } from './operations/operation.ts';
 export { PageRoom } from './operations/listings/page-room.ts';
+export { readTimeOf } from './operations/time-field.ts';
 export { requestedReadPoint } from './operations/listings/read-point.ts';
 export { QueryRun, rangePages } from './operations/query-run.ts';
 export {

@@ -34,7 +34,10 @@ export function putInputOf(message: KeyWriteFields & ContentFields, principal: s
   return { kind: 'put', namespace, key, conditions, principal, idempotencyKey, ...content };
 }
 
-type GetFields = Pick<KeyWriteFields, 'namespace' | 'key'> & { readonly revision: number };
+type GetFields = Pick<KeyWriteFields, 'namespace' | 'key'> & {
+  readonly revision: number;
+  readonly time: string;
+};
 
 export function getInputOf(message: GetFields & ReadFields): GetInput {
   const minRevision = revisionOf(message.min_revision, 'min_revision');
@@ -45,7 +48,7 @@ export function getInputOf(message: GetFields & ReadFields): GetInput {
     minRevision,
     atRevision: revisionOf(message.revision, 'revision'),
   };
-  return { read };
+  return { read, time: message.time };
 }
 
 export function deleteInputOf(

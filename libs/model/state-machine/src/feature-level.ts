@@ -57,7 +57,7 @@ export const LEVEL_FLOOR = 31;
  * The build fails until a new level has its line.
  */
 export const LEVEL_FEATURES = {
-  32: 'counters that are JSON, index builds that pause on a full disk, and restored jobs that keep their versions',
+  32: 'reads at a time, counters that are JSON, index builds that pause on a full disk, and restored jobs that keep their versions',
 } satisfies Record<number, string> & Record<typeof FEATURE_LEVEL, string>;
 
 export const NESTED_TRANSACTIONS_LEVEL = 17;
@@ -77,6 +77,8 @@ export const RESTORED_TRANSACTIONS_LEVEL = 32;
 export const JSON_COUNTERS_LEVEL = 32;
 /** From this level on, every gateway reads a cursor that names the run of its pull sink. */
 export const SINK_RUNS_LEVEL = 32;
+/** From this level on, every storage answers the query for a time, and every gateway reads `time`. */
+export const TIME_QUERY_LEVEL = 32;
 
 /** The level of the first release, which cannot open data of a higher level. */
 export const FIRST_RELEASE_LEVEL = 1;

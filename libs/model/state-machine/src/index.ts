@@ -82,6 +82,7 @@ export {
   RESTORED_TRANSACTIONS_LEVEL,
   WORK_LIMIT_LEVEL,
   SINK_RUNS_LEVEL,
+  TIME_QUERY_LEVEL,
 } from './feature-level.ts';
 export { readU32, readU64, u64Bytes, utf8Length } from './records/fixed-fields.ts';
 export type {
@@ -272,6 +273,7 @@ export {
   type Unreadable,
   writeReadPoint,
 } from './queries/read-point.ts';
+export type { TimeQuery } from './queries/time.ts';
 export { RESULT_BYTES_MAX } from './queries/result.ts';
 export { Slice } from './queries/slice.ts';
 export type {

@@ -29,6 +29,7 @@ import {
   type Query,
   RejectCode,
   tagBytesOf,
+  TIME_QUERY_LEVEL,
   type WriteRequest,
 } from '@kvstore/state-machine';
 import type { Clock, LogIndex, NodeId, Random, Timers } from '@kvstore/std';
@@ -57,6 +58,7 @@ import { SessionKeeper } from './session-keeper.ts';
 import { isDiskRefusal, FullStore, isStoreFull } from './space/full-store.ts';
 import { freesWhatItStores } from './space/net-growth.ts';
 import { StatusRequests } from './status-requests.ts';
+import { TimeQueries } from './time-queries.ts';
 import { ChangeRequests } from './change-requests.ts';
 import type { FeedSource, NextChanges } from './watch/change-source.ts';
 import { WatchHub, type WatchHubOptions } from './watch/watch-hub.ts';
@@ -161,6 +163,7 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
   readonly #writer: Writer;
   readonly #timings: WriteTimings;
   readonly #reader: Reader;
+  readonly #timeQueries: TimeQueries;
   readonly #featureLevels: FeatureLevelTracker;
   /** Set if a full disk has refused the last attempt to raise the feature level. */
   #raiseRefusal: Failure | undefined;
@@ -302,6 +305,13 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
       longRoundTripMs: options.longRoundTripMs,
       waitingReadsMax: WAITING_READS_MAX,
       waitingQueriesMax: WAITING_QUERIES_MAX,
+    });
+    this.#timeQueries = new TimeQueries({
+      ask: (...question) => this.#reader.query(...question),
+      keepAlive: (timeoutMs) => this.#writer.write({ kind: 'keep-alive' }, timeoutMs),
+      logTimeMs: () => this.logTimeMs,
+      clock,
+      timers,
     });
     this.#changeRequests = new ChangeRequests(sharedOptions);
     this.#watchHub = new WatchHub({
@@ -530,6 +540,12 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
     options: QueryOptions,
     timeoutMs: number,
   ): Promise<QueryAnswer<Asked>> {
+    if (query.kind === 'time') {
+      const answer = this.#featureLevels.sendOnceReached(TIME_QUERY_LEVEL, timeoutMs, (leftMs) =>
+        this.#timeQueries.answer(query, options, leftMs),
+      );
+      return this.#traced(options, answer as Promise<QueryAnswer<Asked>>);
+    }
     const ask = (leftMs: number) => this.#reader.query(query, options, leftMs);
     if (query.kind === 'access') return this.#traced(options, ask(timeoutMs));
     return this.#traced(options, this.#featureLevels.readOnceServed(timeoutMs, ask));

@@ -32,6 +32,7 @@ const LOOKUPS: ReadonlySet<Query['kind']> = new Set([
   'lease',
   'mirror',
   'retention',
+  'time',
 ]);
 
 export class QueryTurns {

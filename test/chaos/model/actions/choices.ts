@@ -94,7 +94,7 @@ export function expiryFields(
 }
 
 export interface ReadLevel {
-  readonly fields: Pick<RequestOf<'Get'>, 'consistency' | 'min_revision' | 'revision'>;
+  readonly fields: Pick<RequestOf<'Get'>, 'consistency' | 'min_revision' | 'revision' | 'time'>;
   /** The guarantee for an answer that names this revision. */
   readonly at: (
     revision: number | undefined,
@@ -106,11 +106,11 @@ export const LINEARIZABLE: ReadLevel = { fields: {}, at: (revision) => ({ revisi
 /** For an operation that cannot read a given revision. */
 export function drawPresentLevel(caller: Caller): ReadLevel {
   const level = drawReadLevel(caller);
-  return level.fields.revision === undefined ? level : LINEARIZABLE;
+  return (level.fields.revision ?? level.fields.time) === undefined ? level : LINEARIZABLE;
 }
 
 export function drawReadLevel(caller: Caller): ReadLevel {
-  const { dice, scene, revision: known } = caller;
+  const { dice, scene, revision: known, knownTime } = caller;
   const { base, history } = scene;
   const ofPast = (revision: number): ReadLevel => ({
     fields: { revision },
@@ -132,5 +132,6 @@ export function drawReadLevel(caller: Caller): ReadLevel {
     },
     ofPast(base + dice.below(known - base + 1)),
     ofPast(caller.drawRecentRevision()),
+    knownTime ? { ...ofPast(knownTime.revision), fields: { time: knownTime.time } } : LINEARIZABLE,
   ]);
 }

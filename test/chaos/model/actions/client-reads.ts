@@ -26,7 +26,7 @@ export async function iterate(caller: Caller): Promise<void> {
   const [name, { read, expected }] = caller.dice.pick(Object.entries(readersOf(caller, prefix)));
   // Without a revision in the answer, a weak read would have to be compared with every state of the run.
   const drawn = drawReadLevel(caller);
-  const level = drawn.fields.revision === undefined ? LINEARIZABLE : drawn;
+  const level = (drawn.fields.revision ?? drawn.fields.time) === undefined ? LINEARIZABLE : drawn;
   const intent = { name, request: { prefix, ...level.fields }, needs: [reads(prefix)] };
   const { call, reply } = await caller.use(intent, (kv, options) =>
     read(kv, readOptionsOf(level.fields, options)),

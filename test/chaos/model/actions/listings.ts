@@ -33,6 +33,7 @@ import {
   drawReadLevel,
 } from './choices.ts';
 import { deleteKey, putKey } from './single-keys.ts';
+import { learnTime } from './times.ts';
 
 type Paging = Pick<RequestOf<'List'>, 'limit' | 'cursor' | 'reverse' | 'keys_only' | 'count_only'>;
 
@@ -190,14 +191,16 @@ export async function history(caller: Caller): Promise<void> {
 export async function feed(caller: Caller): Promise<void> {
   const { dice, scene, revision: known } = caller;
   const prefix = drawPrefix(caller);
-  const after = caller.focus
+  const drawn = caller.focus
     ? caller.drawRecentRevision()
     : scene.base + dice.below(known - scene.base + 1);
+  const startTime = dice.oneIn(4) ? caller.knownTime : undefined;
+  const after = startTime?.revision ?? drawn;
   // A put beside the request ends its wait.
   const waits = caller.focus && scene.rights.allows(caller.person, writes(prefix)) && dice.oneIn(2);
   const request = {
     prefix,
-    after: String(after),
+    ...(startTime ? { time: startTime.time } : { after: String(after) }),
     limit: 10,
     ...(waits && { wait_seconds: 1, only_namespace: 'default' }),
   };
@@ -219,4 +222,6 @@ export async function feed(caller: Caller): Promise<void> {
     return difference(told, events);
   };
   caller.observe(call, { revision: after, weakFrom: after, mismatch });
+  const changedAt = reply.changes?.at(-1)?.time;
+  if (changedAt !== undefined && caller.hasVersion('0.7.0')) await learnTime(caller, changedAt);
 }

@@ -50,6 +50,8 @@ export class Caller {
   readonly seen = new Map<string, Partial<Seen>>();
   /** The highest revision in its answers. */
   revision: number;
+  /** The last time that it has read at, with the revision of the answer. */
+  knownTime: { readonly time: string; readonly revision: number } | undefined;
   /** The dice and the calls of the current action. */
   dice = new Dice(0);
   calls: Call[] = [];

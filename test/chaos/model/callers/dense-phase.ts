@@ -103,5 +103,12 @@ function drawQuery(caller: Caller, focus: Focus, dice: Dice): WatchQuery {
     mayGrow: dice.oneIn(2),
     isBatched: dice.oneIn(3),
     progressMs: dice.oneIn(2) ? PROGRESS_MS : undefined,
+    ...(dice.oneIn(4) && startAtKnownTime(caller)),
   };
+}
+
+function startAtKnownTime({ knownTime }: Caller): Partial<WatchQuery> | undefined {
+  return (
+    knownTime && { time: knownTime.time, fromRevision: knownTime.revision, mayStartOver: false }
+  );
 }

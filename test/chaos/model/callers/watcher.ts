@@ -84,12 +84,13 @@ export class Watcher {
     const { prefix, part, previous, color, colors, isByCreation, window } = this.query;
     const { fromRevision, mayStartOver, progressMs } = this.query;
     const { revision } = this;
+    const time = this.#messages.length === 0 ? this.query.time : undefined;
     return {
       ...(part ?? { prefix }),
       previous,
       ...window,
       current: fromRevision === undefined || mayStartOver === true,
-      ...(revision !== undefined && { from_revision: revision }),
+      ...(time === undefined ? revision !== undefined && { from_revision: revision } : { time }),
       ...(color !== undefined && { index: indexOf(prefix)!, eq: [color] }),
       ...(colors && { index: indexOf(prefix)!, ...colors }),
       ...(isByCreation && { index: CREATION_INDEX.name }),

@@ -25,6 +25,8 @@ export const EXEMPTIONS: Readonly<Record<string, string>> = {
   'WatchRequest.consistency': 'It matters only in a standby region: see test/regions.',
   'ChangesRequest.sink': 'The model has no sinks: see test/data.',
   'ChangesRequest.large_value': 'It serves the consumers of sinks: see test/data.',
+  'SeriesGetRequest.time':
+    'The change log lacks the times of series. One function converts the time of every read.',
   'TraverseRequest.eq': 'It needs an index of two fields, and those of the model have one.',
   'KvClient.addIndex': 'The people of the model may not add indexes.',
   'View.continuing': 'Only the hooks for React call it.',

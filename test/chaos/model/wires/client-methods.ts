@@ -204,11 +204,12 @@ function conditionsOf(conditions: RequestOf<'Put'>['conditions'] = {}): WriteCon
 }
 
 export function readOptionsOf(request: RequestOf<'Get'>, options: CallOptions): ReadOptions {
-  const { consistency, min_revision: minRevision, revision } = request;
+  const { consistency, min_revision: minRevision, revision, time } = request;
   return {
     ...options,
     ...(consistency && { consistency }),
     ...(minRevision && { minRevision }),
     ...(revision && { revision }),
+    ...(time && { time: new Date(time) }),
   };
 }

@@ -76,11 +76,11 @@ export class ClientWire implements Wire {
 
   /** Reads `batches()`, and now and then continues with a new watch from the revision of a batch. */
   async *#changes(request: WatchRequest, signal: AbortSignal) {
-    const { previous, current, from_revision: start = 0 } = request;
+    const { previous, current, from_revision: start = 0, time } = request;
     const options = { ...liveQueryOf(request), previous, current, signal };
-    const open = (fromRevision: number) =>
-      this.#asPerson(() => this.kv.watch(watchedKeysOf(request), { ...options, fromRevision }));
-    let watch = open(start);
+    const open = (from: { readonly fromRevision: number } | { readonly time: string }) =>
+      this.#asPerson(() => this.kv.watch(watchedKeysOf(request), { ...options, ...from }));
+    let watch = open(time === undefined ? { fromRevision: start } : { time });
     let batches = watch.batches();
     for (let count = 1; ; count++) {
       const { done, value } = await this.#asPerson(() => batches.next());
@@ -92,7 +92,7 @@ export class ClientWire implements Wire {
       const kept = reset ? events.filter(({ type }) => type === 'put') : events;
       yield { revision, events: kept.map(wireEventOf), ...(reset && { snapshot: WHOLE }) };
       if (count % BATCHES_PER_WATCH !== 0) continue;
-      const successor = open(revision);
+      const successor = open({ fromRevision: revision });
       // A new watch may be refused where an open one goes on, as at the limit of watches.
       if ((await successor.ready.catch(() => undefined)) === undefined) continue;
       watch.close();

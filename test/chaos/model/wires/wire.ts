@@ -24,6 +24,7 @@ export interface WatchRequest {
   readonly previous: boolean;
   readonly current: boolean;
   readonly from_revision?: number;
+  readonly time?: string;
   readonly index?: string;
   readonly eq?: readonly [string];
   readonly from?: string;

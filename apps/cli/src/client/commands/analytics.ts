@@ -3,9 +3,9 @@ import type { ReplyOf } from '@kvstore/client';
 import { sizeText } from '@kvstore/std';
 import { notice } from '../../terminal.ts';
 import { type ClientCommand, ONLY_NAMESPACE_HELP } from '../client-command.ts';
+import { READ_POINT_OPTIONS, readPointOf } from '../read-point.ts';
 import { CONSISTENCY_OPTION } from '../session.ts';
 
-const REVISION = { value: 'N', text: 'as of this revision' };
 const ROWS_DEFAULT = 20;
 
 const du: ClientCommand = {
@@ -18,7 +18,7 @@ const du: ClientCommand = {
     delimiter: { value: 'TEXT', text: 'separator of folder names, / by default' },
     keys: { text: 'list the largest keys instead of folders', excludes: ['delimiter'] },
     limit: { value: 'N', text: `rows: ${ROWS_DEFAULT} by default, at most 1000` },
-    revision: REVISION,
+    ...READ_POINT_OPTIONS,
     ...CONSISTENCY_OPTION,
   },
   wordsAllowedEmpty: () => ['PREFIX'],
@@ -26,7 +26,7 @@ const du: ClientCommand = {
     const usage = await kv.usage(given.words[0] ?? '', {
       delimiter: given.has('keys') ? '' : (given.text('delimiter') ?? '/'),
       limit: given.number('limit', 1) ?? ROWS_DEFAULT,
-      revision: given.number('revision', 1) ?? 0,
+      ...readPointOf(given),
     });
     if (output.isJson) return output.printJson(usage);
     const others = usage.groups.reduce(
@@ -55,7 +55,7 @@ const aggregate: ClientCommand = {
   options: {
     field: { value: 'POINTER', text: 'the numeric field to aggregate, such as /price' },
     'group-by': { value: 'POINTER', text: 'one row for each value of this field' },
-    revision: REVISION,
+    ...READ_POINT_OPTIONS,
     ...CONSISTENCY_OPTION,
   },
   wordsAllowedEmpty: () => ['PREFIX'],
@@ -63,7 +63,7 @@ const aggregate: ClientCommand = {
     const answer = await kv.aggregate(given.words[0] ?? '', {
       field: given.text('field') ?? '',
       groupBy: given.text('group-by') ?? '',
-      revision: given.number('revision', 1) ?? 0,
+      ...readPointOf(given),
     });
     if (output.isJson) return output.printJson(answer);
     const { groups, skipped, revision: _, ...totals } = answer;

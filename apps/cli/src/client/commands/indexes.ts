@@ -7,9 +7,10 @@ import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import type { Row } from '../output.ts';
 import { Progress } from '../progress.ts';
+import { READ_POINT_OPTIONS, readPointOf, startTimeOption } from '../read-point.ts';
 import { CONSISTENCY_OPTION, type Session } from '../session.ts';
 import { valueForTable } from './keys.ts';
-import { DELIVERY_OPTIONS, createWatchRunner, WINDOW_OPTIONS } from './watch.ts';
+import { DELIVERY_OPTIONS, createWatchRunner, watchStartOf, WINDOW_OPTIONS } from './watch.ts';
 
 type Index = NonNullable<ReplyOf<'IndexGet'>['index']>;
 
@@ -106,6 +107,7 @@ const watch: ClientCommand = {
       excludes: ['from-revision'],
     },
     'from-revision': { value: 'N', text: 'changes after this revision' },
+    ...startTimeOption('from-revision', 'current'),
     ...WINDOW_OPTIONS,
     ...DELIVERY_OPTIONS,
     ...CONSISTENCY_OPTION,
@@ -125,7 +127,7 @@ const watch: ClientCommand = {
       limit: 1,
       keys_only: true,
     });
-    const start = given.has('current') ? { current: true } : { fromRevision: after ?? revision };
+    const start = watchStartOf(given, after ?? revision);
     await deliver(prefix, { index, ...match, ...start });
   },
 };
@@ -140,16 +142,16 @@ const query: ClientCommand = {
     count: { text: 'print only the number of matching keys' },
     limit: { value: 'N', text: 'maximum number of keys' },
     reverse: { text: 'sort in descending order' },
-    revision: { value: 'N', text: 'as of this revision' },
+    ...READ_POINT_OPTIONS,
     ...CONSISTENCY_OPTION,
   },
   async run({ kv, output }, given) {
-    const [revision, limit] = [given.number('revision', 1), given.number('limit')];
+    const limit = given.number('limit');
     const [name = ''] = given.words;
     const match = indexRange(matchOf(given));
     const options = {
       prefix: given.text('prefix') ?? '',
-      ...(revision !== undefined && { revision }),
+      ...readPointOf(given),
     };
     if (given.has('count')) {
       if (limit !== undefined || given.has('reverse')) {

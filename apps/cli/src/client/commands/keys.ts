@@ -13,6 +13,7 @@ import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import type { Row } from '../output.ts';
 import { failAfter, throwIfAnyFailed } from '../partial-failure.ts';
+import { READ_POINT_OPTIONS, readPointOf } from '../read-point.ts';
 import { CONSISTENCY_OPTION, durationOf } from '../session.ts';
 import { validatedJson, decompressedStream, readValue, VALUE_HELP } from '../values.ts';
 import { type TypedValue, withKeptType } from './kept-type.ts';
@@ -50,14 +51,12 @@ const get: ClientCommand = {
     'The bytes are printed unchanged; only a terminal gets a trailing newline. Several keys, or the keys below a prefix, are printed as a table.',
   options: {
     prefix: { text: 'KEY is a prefix: all keys that begin with it' },
-    revision: { value: 'N', text: 'as of this revision' },
+    ...READ_POINT_OPTIONS,
     ...CONSISTENCY_OPTION,
   },
   wordsAllowedEmpty: (given) => (given.has('prefix') ? ['KEY'] : []),
   async run({ kv, output }, given) {
-    // The second argument of `number` is the smallest value allowed, not a default.
-    const revision = given.number('revision', 1);
-    const options = revision === undefined ? {} : { revision };
+    const options = readPointOf(given);
     if (given.has('prefix')) {
       for (const prefix of given.words) {
         const entries = kv.list(prefix, { ...options, omitLarge: true });

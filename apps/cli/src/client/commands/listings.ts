@@ -3,6 +3,7 @@ import type { KvClient, ReplyOf, RequestOf } from '@kvstore/client';
 import { conflictingOptionsError } from '@kvstore/config';
 import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
+import { READ_POINT_OPTIONS, readPointOf } from '../read-point.ts';
 import { CONSISTENCY_OPTION } from '../session.ts';
 import { valueForTable } from './keys.ts';
 
@@ -35,7 +36,7 @@ const ls: ClientCommand = {
       text: 'prints only the number of keys',
       excludes: ['long', 'folders', 'limit', 'reverse'],
     },
-    revision: { value: 'N', text: 'as of this revision' },
+    ...READ_POINT_OPTIONS,
     ...CONSISTENCY_OPTION,
   },
   wordsAllowedEmpty: () => ['PREFIX'],
@@ -49,15 +50,15 @@ const ls: ClientCommand = {
       ...(start !== undefined && { start }),
       ...(end !== undefined && { end }),
     };
-    const [revision, limit] = [given.number('revision', 1), given.number('limit')];
+    const [point, limit] = [readPointOf(given), given.number('limit')];
     const options = {
-      ...(revision !== undefined && { revision }),
+      ...point,
       ...(limit !== undefined && { limit }),
       reverse: given.has('reverse'),
       omitLarge: true,
     };
     if (given.has('count')) {
-      const count = await kv.count(range, revision === undefined ? {} : { revision });
+      const count = await kv.count(range, point);
       await (output.isJson ? output.printJson({ count }) : output.write(`${count}\n`));
     } else if (given.has('folders')) {
       // `omitLarge` (do not read large values) is an option of the client library. `listFolder` sends a

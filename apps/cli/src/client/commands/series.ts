@@ -27,6 +27,7 @@ import {
   type TimeOptions,
   TimeReader,
 } from '../series/times.ts';
+import { READ_POINT_OPTIONS, readPointOf } from '../read-point.ts';
 import { CONSISTENCY_OPTION, durationOf, secondsOf } from '../session.ts';
 
 const TIME_HELP =
@@ -166,7 +167,7 @@ const get: ClientCommand = {
       value: 'NAME',
       text: 'function for each bucket: avg (default), min, max, sum, count, first or last',
     },
-    revision: { value: 'N', text: 'as of this revision' },
+    ...READ_POINT_OPTIONS,
     reverse: { text: 'newest first' },
     limit: { value: 'N', text: 'maximum number of samples or buckets' },
     ...TIME_OPTIONS,
@@ -183,7 +184,7 @@ const get: ClientCommand = {
       aggregate: args.text('aggregate'),
       reverse: args.has('reverse'),
       limit: args.number('limit', 1),
-      revision: args.number('revision', 1),
+      ...readPointOf(args),
     };
     const samples = kv.series(args.words[0] ?? '').read(options as SeriesReadOptions);
     await output.streamRows(samples, ({ time, value }: Sample) => ({

@@ -7,6 +7,7 @@ import type { Arguments } from '@kvstore/config';
 import { notice } from '../../terminal.ts';
 import { ONLY_NAMESPACE_HELP, type ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
+import { startTimeOption } from '../read-point.ts';
 import { secondsOf, type Session } from '../session.ts';
 
 type Sink = NonNullable<ReplyOf<'SinkGet'>['sink']>;
@@ -92,6 +93,7 @@ const changes: ClientCommand = {
   details: `The page is printed as JSON: pass its \`next\` as --after to continue. ${ALL_NAMESPACES_HELP}`,
   options: {
     after: { value: 'CURSOR', text: 'start after this cursor, event id or revision; default: now' },
+    ...startTimeOption('after', 'sink'),
     prefix: PREFIX,
     sink: { value: 'NAME', text: 'read this pull sink; --after becomes its cursor' },
     wait: {
@@ -102,7 +104,7 @@ const changes: ClientCommand = {
     'large-value': { text: 'with --limit 1: include the value even if it is above 320 KiB' },
   },
   async run(session, given) {
-    const [wait, sink] = [given.text('wait'), given.text('sink')];
+    const [wait, sink, time] = [given.text('wait'), given.text('sink'), given.text('time')];
     const seconds = wait === undefined ? 0 : secondsOf(wait, '--wait');
     const request = {
       // A sink has its own range, so with `--sink` a range is sent only if the user gave one.
@@ -110,6 +112,7 @@ const changes: ClientCommand = {
         ? rangeOf(session, given)
         : {}),
       after: given.text('after') ?? '',
+      ...(time !== undefined && { time }),
       sink: sink ?? '',
       limit: given.number('limit', 1) ?? 0,
       ...(seconds > 0 && { wait_seconds: seconds }),

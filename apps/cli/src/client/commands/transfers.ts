@@ -36,6 +36,7 @@ import { ImportWriter } from '../import/writer.ts';
 import type { Row } from '../output.ts';
 import { Progress } from '../progress.ts';
 import { StoreClock } from '../store-clock.ts';
+import { READ_POINT_OPTIONS, readPointOf } from '../read-point.ts';
 import { CONSISTENCY_OPTION } from '../session.ts';
 
 /** Receives the imported records: either the writer or a dry run. */
@@ -59,15 +60,14 @@ const exportKeys: ClientCommand = {
     'All keys are read at one revision. A store with several namespaces needs --namespace. Keys keep the time at which they expire. Keys with a lease are left out, because they expire with the client that holds the lease.',
   options: {
     ...PROGRESS_OPTION,
-    revision: { value: 'N', text: 'as of this revision' },
+    ...READ_POINT_OPTIONS,
     ...CONSISTENCY_OPTION,
   },
   printsTables: false,
   wordsAllowedEmpty: () => ['PREFIX'],
   async run({ kv, output, chosenNamespace }, args) {
     const [prefix = ''] = args.words;
-    // The 1 is the minimum. Without the option, the revision is undefined.
-    const revision = args.number('revision', 1);
+    const readOptions = readPointOf(args);
     if (chosenNamespace === undefined) await refuseOtherNamespaces(kv);
     if (prefix.includes('*') && (await kv.count(prefix)) === 0)
       throw new UsageError(
@@ -75,7 +75,6 @@ const exportKeys: ClientCommand = {
       );
     const progress = new Progress('keys', args.has('progress'));
     let leasedCount = 0;
-    const readOptions = revision === undefined ? {} : { revision };
     const verifiedUtf8Keys = new Set<string>();
     // Throws if the stored key is not valid UTF-8. A listing replaces invalid bytes with U+FFFD,
     // but a valid key may contain that character too. To tell the two apart, read the key by its

@@ -2,6 +2,7 @@
 import { UsageError } from '@kvstore/config';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
+import { READ_POINT_OPTIONS, readPointOf } from '../read-point.ts';
 import { CONSISTENCY_OPTION } from '../session.ts';
 
 const TRUNCATIONS = {
@@ -32,7 +33,7 @@ export const traverse: ClientCommand = {
       mayBeEmpty: true,
     },
     prefix: { value: 'PREFIX', text: 'only edges whose keys have this prefix' },
-    revision: { value: 'N', text: 'as of this revision' },
+    ...READ_POINT_OPTIONS,
     ...CONSISTENCY_OPTION,
   },
   async run({ kv, output }, given) {
@@ -40,7 +41,6 @@ export const traverse: ClientCommand = {
     const follow = given.text('follow');
     if (follow === undefined) throw new UsageError('--follow is missing, as in --follow /to');
     const [depth, limit] = [given.number('depth', 1), given.number('limit', 1)];
-    const revision = given.number('revision', 1);
     const prefix = given.text('prefix');
     const eq = given.all('eq');
     const { nodes, truncatedBy, warning } = await kv.traverse(index, start, {
@@ -49,7 +49,7 @@ export const traverse: ClientCommand = {
       ...(prefix !== undefined && { prefix }),
       ...(depth !== undefined && { depth }),
       ...(limit !== undefined && { limit }),
-      ...(revision !== undefined && { revision }),
+      ...readPointOf(given),
     });
     await output.printRows(
       nodes.map((node) => ({ ...node })),

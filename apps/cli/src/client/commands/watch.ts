@@ -9,6 +9,7 @@ import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
 import { exitOnSignals } from '../programs/exit-on-signals.ts';
+import { startTimeOption } from '../read-point.ts';
 import { CONSISTENCY_OPTION, type Session } from '../session.ts';
 import { decompressedBytes } from '../values.ts';
 import { valueForTable } from './keys.ts';
@@ -43,6 +44,7 @@ export const watch: ClientCommand = {
       value: 'REVISION',
       text: 'starts after this revision; 0: starts at the first revision',
     },
+    ...startTimeOption('from', 'current'),
     ...WINDOW_OPTIONS,
     ...DELIVERY_OPTIONS,
     ...CONSISTENCY_OPTION,
@@ -54,14 +56,20 @@ export const watch: ClientCommand = {
     // next possible key.
     const range = given.has('key') ? { start: prefix, end: `${prefix}\0` } : { prefix };
     const from = given.number('from');
-    const current = given.has('current');
     const runWatch = createWatchRunner(session, given);
     // This listing only fetches the current revision, where the watch starts by default. The
     // request also makes the command fail early if no server is running.
     const { revision = 0 } = await session.kv.call('List', { prefix, limit: 1, keys_only: true });
-    await runWatch(range, current ? { current } : { fromRevision: from ?? revision });
+    await runWatch(range, watchStartOf(given, from ?? revision));
   },
 };
+
+/** Without `--current` and `--time`, the watch starts after `fromRevision`. */
+export function watchStartOf(given: Arguments, fromRevision: number): WatchOptions {
+  const time = given.text('time');
+  if (time !== undefined) return { time };
+  return given.has('current') ? { current: true } : { fromRevision };
+}
 
 /** Checks the shared options, and returns a function that prints the changes of a watch or starts the program for them. */
 export function createWatchRunner(

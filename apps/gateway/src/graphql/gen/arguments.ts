@@ -6,6 +6,7 @@ export interface QueryArgs {
     readonly key: string;
     readonly namespace?: string | null;
     readonly revision?: number | null;
+    readonly time?: string | null;
     readonly consistency?: 'LINEARIZABLE' | 'LEASE' | 'SESSION' | 'EVENTUAL' | null;
     readonly minRevision?: number | null;
   };
@@ -22,6 +23,7 @@ export interface QueryArgs {
     readonly reverse?: boolean | null;
     readonly namespace?: string | null;
     readonly revision?: number | null;
+    readonly time?: string | null;
     readonly consistency?: 'LINEARIZABLE' | 'LEASE' | 'SESSION' | 'EVENTUAL' | null;
     readonly minRevision?: number | null;
   };
@@ -49,6 +51,7 @@ export interface QueryArgs {
     readonly reverse?: boolean | null;
     readonly namespace?: string | null;
     readonly revision?: number | null;
+    readonly time?: string | null;
     readonly consistency?: 'LINEARIZABLE' | 'LEASE' | 'SESSION' | 'EVENTUAL' | null;
     readonly minRevision?: number | null;
   };
@@ -70,6 +73,7 @@ export interface QueryArgs {
     readonly prefix?: string | null;
     readonly namespace?: string | null;
     readonly revision?: number | null;
+    readonly time?: string | null;
     readonly consistency?: 'LINEARIZABLE' | 'LEASE' | 'SESSION' | 'EVENTUAL' | null;
     readonly minRevision?: number | null;
   };
@@ -77,6 +81,7 @@ export interface QueryArgs {
     readonly prefix?: string | null;
     readonly namespace?: string | null;
     readonly revision?: number | null;
+    readonly time?: string | null;
     readonly paged?: boolean | null;
     readonly cursor?: string | null;
     readonly consistency?: 'LINEARIZABLE' | 'LEASE' | 'SESSION' | 'EVENTUAL' | null;
@@ -88,6 +93,7 @@ export interface QueryArgs {
     readonly prefix?: string | null;
     readonly namespace?: string | null;
     readonly revision?: number | null;
+    readonly time?: string | null;
     readonly paged?: boolean | null;
     readonly cursor?: string | null;
     readonly consistency?: 'LINEARIZABLE' | 'LEASE' | 'SESSION' | 'EVENTUAL' | null;
@@ -110,6 +116,7 @@ export interface QueryArgs {
     readonly cursor?: string | null;
     readonly namespace?: string | null;
     readonly revision?: number | null;
+    readonly time?: string | null;
     readonly consistency?: 'LINEARIZABLE' | 'LEASE' | 'SESSION' | 'EVENTUAL' | null;
     readonly minRevision?: number | null;
   };
@@ -189,6 +196,7 @@ export interface SubscriptionArgs {
     readonly start?: string | null;
     readonly end?: string | null;
     readonly fromRevision?: number | null;
+    readonly time?: string | null;
     readonly current?: boolean | null;
     readonly previous?: boolean | null;
     readonly namespace?: string | null;

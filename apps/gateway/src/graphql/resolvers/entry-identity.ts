@@ -23,6 +23,11 @@ interface Identified extends KeyLocation {
   readonly isPast?: boolean;
 }
 
+/** Whether a field's arguments name a revision or a time to read at. */
+export function readsPast(args: Pick<RequestFields<'Get'>, 'revision' | 'time'>): boolean {
+  return Boolean(args.revision || args.time);
+}
+
 /** Marks an entry that was read at a past revision. */
 export function asPastVersion<Entry extends object>(entry: Entry): Entry {
   return { ...entry, isPast: true };

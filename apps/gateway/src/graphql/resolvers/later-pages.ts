@@ -14,7 +14,7 @@ import type { QueryArgs } from '../gen/arguments.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
 import type { RequestFields } from '../messages.ts';
 import { limitOf, type ListedEntry } from './connection.ts';
-import { asPastVersion } from './entry-identity.ts';
+import { asPastVersion, readsPast } from './entry-identity.ts';
 
 type PageArgs = QueryArgs['keys' | 'index'];
 type PageRequest = RequestFields<'List'> & RequestFields<'IndexQuery'>;
@@ -30,9 +30,11 @@ export function pageArguments(
   args: PageArgs,
   unpinCursor: (requestArgs: PageRequest) => string,
 ): PageRequest {
-  const { after, present, revision } = args;
-  if (present && revision)
-    refuse('The arguments present and revision contradict each other: pass only one.');
+  const { after, present } = args;
+  if (present && readsPast(args)) {
+    const other = args.time ? 'time' : 'revision';
+    refuse(`The arguments present and ${other} contradict each other: pass only one.`);
+  }
   const requestArgs: PageRequest = { ...args, limit: limitOf(args), cursor: after };
   return present && after ? { ...requestArgs, cursor: unpinCursor(requestArgs) } : requestArgs;
 }
@@ -47,8 +49,8 @@ export async function createPastVersionMarker(
   selected: readonly string[],
   readCurrent: (keys: readonly string[]) => Promise<Versions>,
 ): Promise<(entry: ListedEntry) => ListedEntry> {
-  // A listing at an explicit revision reads history, so all its entries count as past.
-  if (args.revision) return asPastVersion;
+  // A listing at an explicit revision or time reads history, so all its entries count as past.
+  if (readsPast(args)) return asPastVersion;
   const isFirstPage = !args.after;
   const isReadAtLatestRevision = isFirstPage || Boolean(args.present);
   // A mark changes only the id, so it does not matter to a query that does not select `id`.

@@ -15,7 +15,7 @@ import type { GraphqlContext } from '../graphql-context.ts';
 import { type RequestFields, requestOf } from '../messages.ts';
 import { selectedFieldsOf, needsOnlyCount } from './asked-fields.ts';
 import { connectionOf, limitOf } from './connection.ts';
-import { asPastVersion, parseEntryId } from './entry-identity.ts';
+import { asPastVersion, parseEntryId, readsPast } from './entry-identity.ts';
 import { pageArguments, createPastVersionMarker, currentVersionsInRange } from './later-pages.ts';
 import { readEntry, readVersion } from './read-entry.ts';
 import { StoredNodes } from './stored-nodes.ts';
@@ -32,7 +32,7 @@ export class QueryResolver {
     @Info() info: FieldInfo,
   ): Promise<ReplyOf<'Get'> | null> {
     const entry = await readEntry(args, context, info);
-    return entry && args.revision ? asPastVersion(entry) : entry;
+    return entry && readsPast(args) ? asPastVersion(entry) : entry;
   }
 
   @Query()
@@ -67,7 +67,11 @@ export class QueryResolver {
       currentVersionsInRange(keys, args, context),
     );
     const entries = () => page.entries?.map(markPast) ?? [];
-    const request = requestOf('List', pageArgs);
+    // A cursor names the revision of a listing at a time.
+    const request = requestOf(
+      'List',
+      args.time ? { ...pageArgs, revision: page.revision } : pageArgs,
+    );
     // With `present: true`, keys may appear between two pages. The store's `next_cursor` may point
     // further ahead than the last entry, and would skip keys created in that gap. So the next page
     // must start right after the last entry.
@@ -80,7 +84,7 @@ export class QueryResolver {
     // `StoredNodes` is a fast path that encodes the stored records directly. It always writes the
     // id of a key's current version, which is wrong for a past version. A page may contain past
     // versions if it is read at a given revision, or after a cursor.
-    const mayHavePastIds = entryFields.includes('id') && Boolean(args.revision || args.after);
+    const mayHavePastIds = entryFields.includes('id') && (readsPast(args) || Boolean(args.after));
     const stored = mayHavePastIds ? undefined : page.stored;
     return {
       ...connection,

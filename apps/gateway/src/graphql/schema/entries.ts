@@ -5,7 +5,7 @@ import {
   CONSISTENCY,
   IDEMPOTENCY_KEY,
   MIN_REVISION,
-  REVISION,
+  REVISION_OR_TIME,
   VALUE_AND_METADATA,
   namespaceOf,
 } from './shared-arguments.ts';
@@ -209,7 +209,7 @@ type Query {
     "The key to read."
     key: String!
     ${namespaceOf('key')}
-    ${REVISION}
+    ${REVISION_OR_TIME}
     ${CONSISTENCY}
     ${MIN_REVISION}
   ): Entry

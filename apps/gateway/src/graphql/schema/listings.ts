@@ -6,7 +6,7 @@ import {
   MIN_REVISION,
   PREFIX,
   PRESENT,
-  REVISION,
+  REVISION_OR_TIME,
   namespaceOf,
 } from './shared-arguments.ts';
 
@@ -41,7 +41,7 @@ extend type Query {
     "If true, lists keys in descending order. Default: false."
     reverse: Boolean
     ${namespaceOf('keys')}
-    ${REVISION}
+    ${REVISION_OR_TIME}
     ${CONSISTENCY}
     ${MIN_REVISION}
   ): EntryConnection

@@ -16,9 +16,14 @@ export const MIN_REVISION = `
   """
   minRevision: BigInt`;
 
-export const REVISION = `
+export const REVISION_OR_TIME = `
   "The store revision to read at, for a historical read. Default: the current revision."
-  revision: BigInt`;
+  revision: BigInt
+  """
+  Reads at the last revision at or before this time, such as \`2026-12-23T02:10:00Z\`. Cannot be
+  combined with \`revision\`.
+  """
+  time: String`;
 
 export const PREFIX = `
   "Selects only keys with this prefix. Default: all keys."

@@ -23,6 +23,11 @@ type Subscription {
     """
     fromRevision: BigInt
     """
+    Delivers the changes after this time, such as \`2026-12-23T02:10:00Z\`. To resume, pass
+    \`fromRevision\` instead. Cannot be combined with \`fromRevision\` or \`current\`.
+    """
+    time: String
+    """
     If true, the watch first sends a snapshot of the existing keys, and then their changes. Default:
     false.
 

@@ -103,13 +103,12 @@ export class Subscription implements WatchOutput, OutboxSender {
     };
   }
 
-  /** Whether the watch has neither a snapshot nor a revision to begin with. */
+  /** Whether the watch has no snapshot, revision or time to begin with. */
   get beginsAtPresent(): boolean {
     try {
       const args = argumentsOf(this.#field, this.#selection.variables) as SubscriptionArgs['watch'];
-      return (
-        args.current !== true && args.leaseOnly !== true && (args.fromRevision ?? null) === null
-      );
+      const hasStart = (args.fromRevision ?? null) !== null || Boolean(args.time);
+      return args.current !== true && args.leaseOnly !== true && !hasStart;
     } catch {
       // `start` reports invalid arguments.
       return false;

@@ -16,6 +16,7 @@ import {
 } from '@kvstore/api';
 import { failure, FailureException } from '@kvstore/contract';
 import { parseDuration } from '@kvstore/options';
+import { refuseEmptyTime } from '../parameters.ts';
 import type { ParameterTable, Query } from '../query.ts';
 import { checkBounds } from './missing-values.ts';
 import { takesValueForm } from './value-form.ts';
@@ -100,6 +101,7 @@ const DECIMAL = /^-?\d+(\.\d+)?(e[+-]?\d+)?$/i;
 
 function parseScalar(text: string, name: string, field: FieldSchema): unknown {
   const { type } = field;
+  if (name === 'time' && text === '') refuseEmptyTime();
   if (type === 'text') return text;
   if (typeof type === 'object' && type.is === 'enum') {
     return enumValue(type, text) ?? refuseParameter(name, enumChoices(type));

@@ -55,6 +55,7 @@ import {
   durationOf,
   integerOf,
   namespaceOf,
+  refuseEmptyTime,
   revisionOf,
   tagsOf,
   timeoutOf,
@@ -73,6 +74,7 @@ export const PUT_PARAMETERS: ParameterTable = {
 export const GET_PARAMETERS: ParameterTable = {
   namespace: 'single',
   revision: 'single',
+  time: 'single',
   consistency: 'single',
   min_revision: 'single',
   wait: 'single',
@@ -210,6 +212,8 @@ function decodeGet(exchange: KeyExchange): HttpGet {
     minRevision,
     atRevision: revisionOf(query, 'revision'),
   };
+  const time = query.get('time');
+  if (time === '') refuseEmptyTime();
   const conditions = parseReadConditions(exchange);
   const isEntryView = wantsEntry(exchange.field('accept'));
   const ms = waitMsOf(exchange, read, query);
@@ -223,7 +227,7 @@ function decodeGet(exchange: KeyExchange): HttpGet {
           clientHasRevision: (modRevision) =>
             evaluateRead(conditions, modRevision) === 'not-modified',
         };
-  return { read, wait, conditions, isEntryView };
+  return { read, time, wait, conditions, isEntryView };
 }
 
 function encodeGet(
@@ -298,8 +302,8 @@ function waitMsOf(headers: KeyFields, { atRevision }: GetRequest, query: Query):
   const waitMs = durationOf(query, 'wait') ?? 0;
   if (waitMs > WAIT_MS_MAX) refuseWait('must be at most 60 s');
   if (headers.field('if-none-match') === undefined) refuseWait('needs If-None-Match with an ETag');
-  if (atRevision !== undefined)
-    refuseWait('cannot be combined with revision: the past never changes');
+  if (atRevision !== undefined || query.get('time') !== undefined)
+    refuseWait('cannot be combined with revision or time: the past never changes');
   return waitMs;
 }
 

@@ -175,7 +175,7 @@ const HEADERS = {
     'Reusing the token for a different request fails with 422.',
   'Last-Event-ID':
     'The last revision received, which a browser sends when it reconnects. The watch resumes after it, ignoring ' +
-    '`from_revision`.',
+    '`from_revision` and `time`.',
   'Content-Encoding':
     'The compression of the body. The value is stored compressed, and decompressed for clients that do not accept the encoding.',
   'Content-Digest':

@@ -98,7 +98,7 @@ function shouldReconnect(refusal: Failure, isResuming: boolean, wantsSnapshot: b
 
 /**
  * Resumes from `Last-Event-ID`, which a browser sends when it reconnects. The header is more recent
- * than the revision in the URL.
+ * than the revision or time in the URL.
  */
 function withLastEvent(message: StreamRequestOf<'Watch'>, { raw }: HttpRequest): WatchCall {
   const last = raw.headers['last-event-id'];
@@ -108,7 +108,7 @@ function withLastEvent(message: StreamRequestOf<'Watch'>, { raw }: HttpRequest):
   const [, digits, store] = /^(\d{1,16})(?:@(.*))?$/.exec(last) ?? [];
   const revision = Number(digits);
   if (isCount(revision) && (store === undefined || isStoreId(store))) {
-    return { ...message, from_revision: revision, from_store: store };
+    return { ...message, time: '', from_revision: revision, from_store: store };
   }
   refuse('Last-Event-ID is not a valid revision.');
 }

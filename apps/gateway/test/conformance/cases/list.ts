@@ -42,6 +42,22 @@ export const list: OperationCases = {
         },
       },
     ],
+    'a time means the last revision at or before it': [
+      ...puts('a', 'b'),
+      { passMs: 1_000 },
+      { delete: 'a' },
+      { passMs: 1_000 },
+      {
+        ask: { time: '2026-01-02T03:04:06.677Z' },
+        reply: { revision: 2, entries: keys('a', 'b') },
+      },
+      {
+        ask: { time: '2026-01-02T04:04:06.678+01:00' },
+        reply: { revision: 3, entries: keys('b') },
+      },
+      { ask: { time: '2026-01-02T03:04:05.677Z' }, reply: 'REVISION_COMPACTED' },
+      { ask: { time: '2026-01-02T03:04:06Z', revision: 2 }, reply: 'INVALID_ARGUMENT' },
+    ],
     'a large value is left out, and has its size': [
       { put: 'a', value: LARGE, tags: { team: 'x' } },
       { put: 'b', value: 'small' },

@@ -57,6 +57,8 @@ const RETRY = { pauseMsMin: 100, pauseMsMax: 3_000 };
 const IDLE_TIMEOUT_MS = 75_000;
 const STRINGS_AND_COMMENTS = /"""[^]*?"""|"(?:[^"\\\n]|\\.)*"|#.*/g;
 const FROM_REVISION = /(?<![$\w])fromRevision\s*:\s*\$(\w+)/g;
+/** Captures the variable of the argument `time`, unless it is a literal. */
+const TIME = /(?<![$\w])time\s*:\s*(?:\$(\w+)|")/;
 const NOT_RESUMABLE =
   'to resume, a subscription needs one variable for fromRevision and the field revision without an alias, as in ' +
   'subscription ($from: BigInt) { watch(fromRevision: $from) { revision } }';
@@ -73,6 +75,7 @@ export class ResumingSubscription {
   readonly #variables: Record<string, unknown>;
   readonly #extensions: Record<string, unknown>;
   readonly #revisionVariable: string;
+  readonly #timeVariable: string | undefined;
   readonly #backoff = new Backoff(RETRY);
   /** The number of the current attempt. Incrementing it disables the callbacks of that attempt. */
   #attemptNumber = 0;
@@ -85,6 +88,7 @@ export class ResumingSubscription {
   constructor(client: SubscriptionClient, payload: Payload, sink: Sink, hooks: ResumingHooks) {
     this.#client = client;
     this.#revisionVariable = revisionVariableOf(payload.query);
+    this.#timeVariable = timeVariableOf(payload.query);
     this.#variables = { ...payload.variables };
     // `store: null` asks the gateway to send the store's id with the first result.
     this.#extensions = { store: null, ...payload.extensions };
@@ -120,6 +124,12 @@ export class ResumingSubscription {
     });
   }
 
+  /** The store refuses a time beside a revision. */
+  #resumeAfter(revision: unknown): void {
+    this.#variables[this.#revisionVariable] = revision;
+    if (this.#timeVariable !== undefined) this.#variables[this.#timeVariable] = null;
+  }
+
   #receive(result: Result): void {
     // A subscription has one root field, whose name may be an alias.
     const [change] = Object.values(result.data ?? {}) as ({ revision?: unknown } | null)[];
@@ -131,7 +141,7 @@ export class ResumingSubscription {
       return;
     }
     if (change.revision === undefined) return this.#fail(notResumable());
-    if (!this.#sink.skipsHistory) this.#variables[this.#revisionVariable] = change.revision;
+    if (!this.#sink.skipsHistory) this.#resumeAfter(change.revision);
     const { store } = (result.extensions ?? {}) as { readonly store?: string };
     if (store !== undefined) this.#extensions['store'] = store;
     this.#attemptHasResults = true;
@@ -217,6 +227,15 @@ function revisionVariableOf(query: string): string {
   const [name, other] = new Set(Array.from(uses, (use) => use[1]));
   if (name === undefined || other !== undefined) throw notResumable();
   return name;
+}
+
+function timeVariableOf(query: string): string | undefined {
+  const use = TIME.exec(withoutStrings(query));
+  if (use === null || use[1] !== undefined) return use?.[1];
+  throw new KvError(
+    'INVALID_ARGUMENT',
+    'to resume, a subscription needs a variable for time, as in watch(time: $time, fromRevision: $from)',
+  );
 }
 
 function notResumable(): KvError {

@@ -23,6 +23,7 @@
 import { KvError } from '../../model/errors.ts';
 import type { JsonPage } from '../../model/page.ts';
 import { deferred } from '../../runtime/deferred.ts';
+import { timeField } from '../../model/read-time.ts';
 import { type Chunk, EventQueue } from './event-queue.ts';
 import { bytesOf, eventOf, type JsonEvent } from './events.ts';
 import { KnownKeys } from './known-keys.ts';
@@ -87,11 +88,13 @@ export class WatchFeed {
       namespace: source.namespace,
       previous,
     };
+    // The store names the revision of `time` when it accepts the subscription.
+    const startTime = timeField(options.time);
+    const start = () =>
+      this.#position === undefined ? startTime : { from_revision: this.#position };
     this.#subscription = {
       request: () =>
-        this.#state === 'following' && !this.skipsHistory
-          ? { ...selector, from_revision: this.#position }
-          : selector,
+        this.#state === 'following' && !this.skipsHistory ? { ...selector, ...start() } : selector,
       hasBegun: false,
       storeId: undefined,
       onSubscribed: (revision) => this.#onSubscribed(revision),

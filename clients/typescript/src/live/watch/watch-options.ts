@@ -8,6 +8,7 @@ import {
   type Rules,
 } from '../../model/checks.ts';
 import { checkSignal } from '../../model/options.ts';
+import { checkReadTime, type ReadTime } from '../../model/read-time.ts';
 import { LIVE_QUERY_RULES, type LiveQueryOptions } from './live-query.ts';
 
 export interface WatchOptions extends LiveQueryOptions {
@@ -23,6 +24,8 @@ export interface WatchOptions extends LiveQueryOptions {
    * revision is 0 or history lacks them.
    */
   readonly fromRevision?: number;
+  /** Delivers the changes after this time. Excludes `fromRevision` and `current`. */
+  readonly time?: ReadTime;
   /**
    * With `current`: called and awaited before the watch delivers all existing entries. Drop the
    * keys that you have from an earlier watch, because those that are gone get no delete.
@@ -43,6 +46,7 @@ const RULES: Rules = {
   ...LIVE_QUERY_RULES,
   current: checkBoolean,
   fromRevision: checkCount,
+  time: checkReadTime,
   onReset: checkFunction,
   previous: checkBoolean,
   signal: checkSignal,
@@ -53,4 +57,7 @@ export function checkWatchOptions(options: WatchOptions): void {
   checkOptions(options, RULES);
   if (options.onReset !== undefined && options.current !== true)
     throw invalid('onReset needs the option current');
+  const hasOtherStart = options.fromRevision !== undefined || options.current === true;
+  if (options.time !== undefined && hasOtherStart)
+    throw invalid('time cannot be combined with fromRevision or current: pass only one start');
 }

@@ -24,6 +24,7 @@ import {
   footprint,
   type Handler,
   type OperationContext,
+  readTimeOf,
   refuseField,
   TimeLeft,
   readWholeChunkedValue,
@@ -80,6 +81,7 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   const wait = new TimeLeft(request.wait_seconds * 1_000);
   const sink = name === '' ? undefined : await authorizedPullSink(request, sinkRequest, context);
   const range = sink?.settings ?? rangeOf(request);
+  const cursorOfTime = await cursorAtTime(request.time, range, context);
   // A reader that has reached this revision has caught up.
   const currentRevision = await sinkRequest.authorizeAndReadRevision(range);
   const checkAccess = createAccessCheck(range, sink, context);
@@ -87,7 +89,7 @@ export const changes: Handler<'Changes'> = async (request, context) => {
 
   const namesRuns = sink !== undefined && context.client.featureLevel >= SINK_RUNS_LEVEL;
   const requestedCursor =
-    after === '' ? undefined : sinkRequest.parseCursor(after, currentRevision);
+    after === '' ? cursorOfTime : sinkRequest.parseCursor(after, currentRevision);
   // Without a cursor in the request, the page begins at the sink's stored cursor. If there is no
   // sink either, only future changes are read.
   const start =
@@ -139,6 +141,22 @@ function checkLimits(request: RequestOf<'Changes'>): void {
   if (limit > LIMIT_MAX) refuseField(`limit must be at most ${LIMIT_MAX}`);
   if (request.large_value && limit !== 1) refuseField('large_value needs a limit of 1');
   if (seconds < 0 || seconds > WAIT_SECONDS_MAX) refuseField('wait must be between 0 and 60 s');
+  if (request.time !== '' && (request.after !== '' || request.sink !== ''))
+    refuseField('time cannot be combined with after or sink: for later pages, pass only after');
+}
+
+/** Undefined if the request has no time. */
+async function cursorAtTime(
+  text: string,
+  { namespace }: FeedRange,
+  { client, timeoutMs }: OperationContext,
+): Promise<Cursor | undefined> {
+  if (text === '') return undefined;
+  const time = readTimeOf(text);
+  const request = { time, namespace: namespace || undefined, reads: 'changes' } as const;
+  // Every region serves its own feed, and all replicas give the same revision.
+  const options = { consistency: { kind: 'eventual' }, minRevision: undefined } as const;
+  return cursorAfter(orThrow(await client.times.resolve(request, options, timeoutMs)).revision);
 }
 
 /**

@@ -63,6 +63,11 @@ export interface GetRequest {
   readonly min_revision: number;
   /** The store revision to read at, for a historical read. Default (0): the current revision. */
   readonly revision: number;
+  /**
+   * Reads at the last revision at or before this time, such as "2026-12-23T02:10:00Z". Cannot be combined with
+   * `revision`. Default: no time.
+   */
+  readonly time: string;
 }
 
 export interface GetResponse {
@@ -235,6 +240,11 @@ export interface ListRequest {
    * `keys_only`. Default (0): all keys.
    */
   readonly every: number;
+  /**
+   * Reads at the last revision at or before this time, such as "2026-12-23T02:10:00Z". Cannot be combined with
+   * `revision`. Default: no time.
+   */
+  readonly time: string;
 }
 
 export interface ListResponse {
@@ -462,6 +472,11 @@ export interface WatchRequest {
   readonly reverse: boolean;
   /** With EVENTUAL, a standby or a demoted region serves the watch from its copy. By default it refuses the watch. */
   readonly consistency: Consistency;
+  /**
+   * Delivers the changes after this time, such as "2026-12-23T02:10:00Z". To resume, pass `from_revision` instead.
+   * Cannot be combined with `from_revision`, `current` or `lease_only`. Default: no time.
+   */
+  readonly time: string;
 }
 
 export interface Change {
@@ -567,6 +582,11 @@ export interface ChangesRequest {
   readonly limit: number;
   /** If true, a value above 320 KiB is included instead of omitted. Requires a `limit` of 1. Default: false. */
   readonly large_value: boolean;
+  /**
+   * Reads the changes after this time, such as "2026-12-23T02:10:00Z". For the next page, pass `after` instead. Cannot
+   * be combined with `after` or `sink`. Default: no time.
+   */
+  readonly time: string;
 }
 
 export interface ChangesResponse {
@@ -649,6 +669,11 @@ export interface BatchGetRequest {
   readonly snapshot: boolean;
   /** The store revision to read all keys at. Cannot be combined with `snapshot`. Default (0): the current revision. */
   readonly revision: number;
+  /**
+   * Reads at the last revision at or before this time, such as "2026-12-23T02:10:00Z". Cannot be combined with
+   * `revision` or `snapshot`. Default: no time.
+   */
+  readonly time: string;
 }
 
 /** The result of one read in a batch: the fields of an Entry, or an error. A missing key has the code KEY_NOT_FOUND. */
@@ -976,6 +1001,11 @@ export interface IndexQueryRequest {
   readonly prefix: string;
   /** If true, returns the total number of matching keys instead of entries. Default: false. */
   readonly count_only: boolean;
+  /**
+   * Reads at the last revision at or before this time, such as "2026-12-23T02:10:00Z". Cannot be combined with
+   * `revision`. Default: no time.
+   */
+  readonly time: string;
 }
 
 export interface IndexQueryResponse {
@@ -1020,6 +1050,11 @@ export interface TraverseRequest {
    * indexed keys.
    */
   readonly prefix: string;
+  /**
+   * Reads at the last revision at or before this time, such as "2026-12-23T02:10:00Z". Cannot be combined with
+   * `revision`. Default: no time.
+   */
+  readonly time: string;
 }
 
 export interface GraphNode {
@@ -1118,6 +1153,11 @@ export interface UsageRequest {
   readonly consistency: Consistency;
   /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision: number;
+  /**
+   * Reads at the last revision at or before this time, such as "2026-12-23T02:10:00Z". Cannot be combined with
+   * `revision`. Default: no time.
+   */
+  readonly time: string;
 }
 
 /** The usage of one folder (keys with a common prefix), or of a single key outside any folder. */
@@ -1170,6 +1210,11 @@ export interface AggregateRequest {
   readonly consistency: Consistency;
   /** The read waits until the store has reached this revision. Default (0): no wait. */
   readonly min_revision: number;
+  /**
+   * Reads at the last revision at or before this time, such as "2026-12-23T02:10:00Z". Cannot be combined with
+   * `revision`. Default: no time.
+   */
+  readonly time: string;
 }
 
 export interface AggregateGroup {
@@ -1315,6 +1360,11 @@ export interface SeriesGetRequest {
   readonly min_revision: number;
   /** If true, returns the newest sample or bucket first. Default: false. */
   readonly reverse: boolean;
+  /**
+   * Reads at the last revision at or before this time, such as "2026-12-23T02:10:00Z". Cannot be combined with
+   * `revision`. Default: no time.
+   */
+  readonly time: string;
 }
 
 export interface Sample {

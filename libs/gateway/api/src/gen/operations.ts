@@ -43,6 +43,7 @@ const GetRequest = message('GetRequest', [
   ['consistency', 3, Consistency, 'one'],
   ['min_revision', 4, 'uint64', 'one'],
   ['revision', 5, 'uint64', 'one'],
+  ['time', 6, 'text', 'one'],
 ]);
 const GetResponse = message('GetResponse', [
   ['namespace', 1, 'text', 'one'],
@@ -152,6 +153,7 @@ const ListRequest = message('ListRequest', [
   ['min_revision', 12, 'uint64', 'one'],
   ['delimiter', 13, 'text', 'one'],
   ['every', 14, 'uint32', 'one'],
+  ['time', 15, 'text', 'one'],
 ]);
 const ListResponse = message('ListResponse', [
   ['entries', 1, Entry, 'list'],
@@ -261,6 +263,7 @@ const WatchRequest = message('WatchRequest', [
   ['limit', 16, 'uint32', 'optional'],
   ['reverse', 17, 'bool', 'one'],
   ['consistency', 18, Consistency, 'one'],
+  ['time', 19, 'text', 'one'],
 ]);
 const Change = message('Change', [
   ['type', 1, 'text', 'one'],
@@ -303,6 +306,7 @@ const ChangesRequest = message('ChangesRequest', [
   ['wait_seconds', 5, 'int64', 'one'],
   ['limit', 6, 'uint32', 'one'],
   ['large_value', 7, 'bool', 'one'],
+  ['time', 8, 'text', 'one'],
 ]);
 const ChangesResponse = message('ChangesResponse', [
   ['changes', 1, Change, 'list'],
@@ -353,6 +357,7 @@ const BatchGetRequest = message('BatchGetRequest', [
   ['min_revision', 4, 'uint64', 'one'],
   ['snapshot', 5, 'bool', 'one'],
   ['revision', 6, 'uint64', 'one'],
+  ['time', 7, 'text', 'one'],
 ]);
 const BatchGetResult = message('BatchGetResult', [
   ['namespace', 1, 'text', 'one'],
@@ -550,6 +555,7 @@ const IndexQueryRequest = message('IndexQueryRequest', [
   ['min_revision', 12, 'uint64', 'one'],
   ['prefix', 13, 'text', 'one'],
   ['count_only', 14, 'bool', 'one'],
+  ['time', 15, 'text', 'one'],
 ]);
 const IndexQueryResponse = message('IndexQueryResponse', [
   ['entries', 1, Entry, 'list'],
@@ -569,6 +575,7 @@ const TraverseRequest = message('TraverseRequest', [
   ['consistency', 9, Consistency, 'one'],
   ['min_revision', 10, 'uint64', 'one'],
   ['prefix', 11, 'text', 'one'],
+  ['time', 12, 'text', 'one'],
 ]);
 const GraphNode = message('GraphNode', [
   ['id', 1, 'text', 'one'],
@@ -614,6 +621,7 @@ const UsageRequest = message('UsageRequest', [
   ['cursor', 7, 'text', 'one'],
   ['consistency', 8, Consistency, 'one'],
   ['min_revision', 9, 'uint64', 'one'],
+  ['time', 10, 'text', 'one'],
 ]);
 const UsageGroup = message('UsageGroup', [
   ['name', 1, 'text', 'one'],
@@ -638,6 +646,7 @@ const AggregateRequest = message('AggregateRequest', [
   ['cursor', 7, 'text', 'one'],
   ['consistency', 8, Consistency, 'one'],
   ['min_revision', 9, 'uint64', 'one'],
+  ['time', 10, 'text', 'one'],
 ]);
 const AggregateGroup = message('AggregateGroup', [
   ['group', 1, 'text', 'one'],
@@ -716,6 +725,7 @@ const SeriesGetRequest = message('SeriesGetRequest', [
   ['consistency', 10, Consistency, 'one'],
   ['min_revision', 11, 'uint64', 'one'],
   ['reverse', 12, 'bool', 'one'],
+  ['time', 13, 'text', 'one'],
 ]);
 const Sample = message('Sample', [
   ['time_ms', 1, 'uint64', 'one'],

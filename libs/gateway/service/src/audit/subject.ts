@@ -44,6 +44,7 @@ const DATA_PARAMETERS = [
   'lease',
   'revision',
   'from_revision',
+  'time',
   'only_namespace',
   'sink',
   'after',

@@ -65,6 +65,8 @@ export type PutInput = PutRequest | (PutAttributes & { readonly value: IncomingV
 
 export interface GetInput {
   readonly read: GetRequest;
+  /** The request's `time`, if any. The handler gets its revision in `read` instead. */
+  readonly time?: string | undefined;
   /**
    * Long polling: if the client already has the key's current mod revision, the read waits up to
    * `ms` for a change.

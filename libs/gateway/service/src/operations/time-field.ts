@@ -1,5 +1,6 @@
 /** Parses the timestamps in requests. */
 import { parseTime } from '@kvstore/options';
+import type { LogTimeMs } from '@kvstore/std';
 import { refuseField } from './fields.ts';
 
 const EXAMPLES = '"2026-12-23T02:00:00Z", or "2026-12-23T02:00:00+01:00"';
@@ -18,4 +19,9 @@ export function timeOf(text: string, field: string): number {
       ? `${shown}, which is not a timestamp such as ${EXAMPLES}`
       : `${shown}, which has no time zone: write "${date}Z" for UTC, or ${date}+01:00`,
   );
+}
+
+/** Parses the `time` of a read. Log time begins in 1970, so an earlier time is as old as that. */
+export function readTimeOf(text: string): LogTimeMs {
+  return Math.max(timeOf(text, 'time'), 0) as LogTimeMs;
 }

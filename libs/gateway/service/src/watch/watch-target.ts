@@ -2,10 +2,11 @@
 import type { StreamRequestOf } from '@kvstore/api';
 import type { Consistency, KvCluster, WatchRange } from '@kvstore/cluster-client';
 import { Limits, orThrow, refuse } from '@kvstore/contract';
-import { isCount, type Revision } from '@kvstore/std';
+import { isCount, type LogTimeMs, type Revision } from '@kvstore/std';
 import { checkKey } from '../kv/kv-input.ts';
 import { leaseIdOf } from '../operations/coordination/leases.ts';
 import { bytesOf, consistencyOf, validatedNamespace, refuseField } from '../operations/fields.ts';
+import { readTimeOf } from '../operations/time-field.ts';
 import type { StoreIdentity } from '../status/store-identity.ts';
 import type { RetainedOperation } from './watch-share.ts';
 
@@ -60,6 +61,8 @@ export interface WatchTarget {
   readonly leaseOnly?: boolean;
   /** The request's `from_revision`, if any. The watch resumes with the changes after this revision. */
   readonly after: Revision | undefined;
+  /** The request's `time`, if any. The watch begins after the revision of that time. */
+  readonly afterTime?: LogTimeMs | undefined;
   /** The id of the store that `after` belongs to, if it is known. */
   readonly afterStore?: string | undefined;
   /**
@@ -103,12 +106,24 @@ export function watchTargetOf(request: WatchCall): WatchTarget {
     // A lease-only watch ignores `from_revision`: it covers no keys, so the client cannot have
     // missed a change.
     after: request.lease_only ? undefined : (after as Revision | undefined),
+    afterTime: startTimeOf(request),
     afterStore: request.from_store,
     consistency: consistencyOf(request.consistency, undefined),
     previous,
     current,
     progressMs: progressMs || PROGRESS_MS_DEFAULT,
   };
+}
+
+function startTimeOf(request: WatchCall): LogTimeMs | undefined {
+  if (request.time === '') return undefined;
+  if (request.from_revision !== undefined)
+    refuseField('time cannot be combined with from_revision: to resume, pass only from_revision');
+  if (request.current)
+    refuseField(
+      'time cannot be combined with current: list the keys at that time, and watch from the revision of the listing',
+    );
+  return readTimeOf(request.time);
 }
 
 const ONE_RANGE =
@@ -143,6 +158,7 @@ function leaseOnlyRange(request: WatchCall): WatchRange {
     'previous',
     'limit',
     'reverse',
+    'time',
   ] as const;
   const given = selectors.find((name) => request[name]);
   if (given !== undefined) refuseField(`lease_only watches no keys: leave out ${given}`);

@@ -193,6 +193,7 @@ export class Watches {
       refusal: isFailure(holding) ? holding : undefined,
       charge: () => opener.client.chargeWatch(range.namespace),
       client: opener.client,
+      times: opener.client.times,
       share: opener.client.share,
       timeoutMs: opener.timeoutMs,
       memory: this.memory,

@@ -23,7 +23,7 @@
  *      watches.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Failure, failure, FailureException } from '@kvstore/contract';
+import { type Failure, failure, FailureException, orThrow } from '@kvstore/contract';
 import type {
   Delivered,
   KvCluster,
@@ -32,7 +32,8 @@ import type {
   WatchRequest,
   WatchSink,
 } from '@kvstore/cluster-client';
-import { assert, type Revision, type Share } from '@kvstore/std';
+import { assert, type LogTimeMs, type Revision, type Share } from '@kvstore/std';
+import type { GuardedTimes } from '../access/history/guarded-times.ts';
 import { ChangeQueue } from './change-queue.ts';
 import { CurrentWatch } from './current-watch.ts';
 import type { LeaseRenewal } from './lease-renewal.ts';
@@ -50,6 +51,7 @@ export interface WatchingParts {
   /** Charges the opening, or a page of a snapshot. Returns a failure if a rate limit is exceeded. */
   readonly charge?: () => Failure | undefined;
   readonly client: KvCluster;
+  readonly times?: GuardedTimes | undefined;
   readonly share?: Share | undefined;
   readonly memory: WatchMemory;
   readonly timeoutMs: number;
@@ -77,6 +79,8 @@ export class Watching implements WatchSink {
   readonly #target: WatchTarget;
   readonly #queue: ChangeQueue;
   #underlying = NOT_STARTED;
+  /** The revision after which the watch begins. For a time, `#prepare` looks it up. */
+  #after: Revision | undefined;
   #storeId: string | undefined;
   /** The charge for the opening covers one page of a snapshot. */
   #hasPrepaidPage = true;
@@ -87,6 +91,7 @@ export class Watching implements WatchSink {
     this.#dependencies = parts;
     this.#output = output;
     this.#target = target;
+    this.#after = target.after;
     this.#queue = new ChangeQueue(parts.client, target, output, parts.memory, {
       onRoomAvailable: () => this.#underlying.resume(),
       onTooLarge: (watched, bytesMax) => this.#onTooLarge(watched, bytesMax),
@@ -181,15 +186,15 @@ export class Watching implements WatchSink {
   }
 
   /**
-   * A plain watch starts at once. A watch on an index, or one that renews a lease, needs `#prepare`
-   * first.
+   * A plain watch starts at once. A watch on an index or from a time, or one that renews a lease,
+   * needs `#prepare` first.
    */
   #start(): void {
     const { charge, renewal } = this.#dependencies;
     const rateLimited = charge?.();
-    const isPlain = this.#target.liveQuery === undefined && renewal === undefined;
-    if (isPlain && rateLimited === undefined)
-      this.#underlying = this.#startUnderlying(this.#target.after);
+    const { liveQuery, afterTime } = this.#target;
+    const isPlain = liveQuery === undefined && afterTime === undefined && renewal === undefined;
+    if (isPlain && rateLimited === undefined) this.#underlying = this.#startUnderlying(this.#after);
     else this.#prepareAndStart(rateLimited).catch((error: unknown) => this.#endWithError(error));
   }
 
@@ -223,17 +228,18 @@ export class Watching implements WatchSink {
       if (isPrepared) break;
       await sleep(RETRY_MS);
     }
-    if (!this.#queue.isClosed) this.#underlying = this.#startUnderlying(this.#target.after);
+    if (!this.#queue.isClosed) this.#underlying = this.#startUnderlying(this.#after);
   }
 
   /**
-   * Looks up the index if this is a live query, and starts renewing the lease if the watch keeps
-   * one alive. Returns false if there is an outage and the watch should retry.
+   * Looks up the revision of the time and the index of the live query, and starts renewing the
+   * lease, as far as the watch has them. Returns false if there is an outage and the watch should retry.
    */
   async #prepare(): Promise<boolean> {
     const { timeoutMs, renewal, memory } = this.#dependencies;
-    const { liveQuery, waitsForStore = false } = this.#target;
+    const { liveQuery, afterTime, waitsForStore = false } = this.#target;
     try {
+      if (afterTime !== undefined) this.#after ??= await this.#revisionAt(afterTime);
       if (liveQuery !== undefined)
         await memory.indexLookups.run(() => this.#lookUpIndex(liveQuery));
       await renewal?.start(timeoutMs, (error) => this.#endWithError(error));
@@ -245,6 +251,15 @@ export class Watching implements WatchSink {
       if (isOutage(error.failure) && error.failure.code !== 'NOT_PRIMARY') return false;
       throw error;
     }
+  }
+
+  async #revisionAt(time: LogTimeMs): Promise<Revision> {
+    const { times, timeoutMs } = this.#dependencies;
+    assert(times !== undefined, 'a watch from a time needs `times`');
+    const { range, consistency = { kind: 'linearizable' } } = this.#target;
+    const request = { time, namespace: range.namespace, reads: 'changes' } as const;
+    const options = { consistency, minRevision: undefined };
+    return orThrow(await times.resolve(request, options, timeoutMs)).revision;
   }
 
   /** The time limit begins here, so that a burst of live queries is served however long it takes. */

@@ -32,6 +32,7 @@ import { changeKey, newestVersionKeyOf, RETENTION_KEY, setRevision } from '../ke
 import type { OrderedStore } from '../keys/ordered-store.ts';
 import { readWrittenAt } from '../records/stored-record.ts';
 import type { SystemState } from '../system-state.ts';
+import { TimeIndex } from './time-index.ts';
 
 /** The shortest age that a rule may have. */
 export const HISTORY_AGE_MS_MIN = 120_000;
@@ -93,8 +94,11 @@ export class Retention {
   readonly #store: OrderedStore;
   readonly #state: SystemState;
   readonly #getHooks: GetHooks;
+  readonly #timeIndex = new TimeIndex((revision) => this.timeOf(revision));
   #rule = DEFAULT_RETENTION;
   #oldestAt = 0 as LogTimeMs;
+  /** Caches the time of revision 1. */
+  #firstWriteTime: LogTimeMs | undefined;
 
   /** Throws `DecodeError`. */
   constructor(store: OrderedStore, state: SystemState, getHooks: GetHooks) {
@@ -113,6 +117,23 @@ export class Retention {
     const { revision, watermark: oldest, featureLevel } = this.#state;
     const rule = featureLevel < RETENTION_RULES_LEVEL ? KEEP_ALL : this.#rule;
     return { ...rule, revision, oldest, oldestAt: this.#oldestAt };
+  }
+
+  /** The earliest log time that has a readable revision. Undefined if nothing was ever written. */
+  get oldestTime(): LogTimeMs | undefined {
+    const { revision, watermark } = this.#state;
+    if (watermark > 0) return this.#oldestAt;
+    if (revision === 0) return undefined;
+    return (this.#firstWriteTime ??= this.timeOf(1 as Revision));
+  }
+
+  /** The last revision at or before `time`, for a read. Undefined if that is before `oldestTime`. */
+  readableRevisionAt(time: number): Revision | undefined {
+    const { revision, watermark } = this.#state;
+    const { oldestTime } = this;
+    if (oldestTime === undefined || time < oldestTime) return undefined;
+    const oldest = { revision: Math.max(watermark, 1), time: oldestTime };
+    return this.#timeIndex.revisionAt(time, oldest, revision);
   }
 
   /**

@@ -49,6 +49,7 @@ hostileBytes('query', {
     encodeQuery(changes()),
     encodeQuery(changes(2, { namespace: 'default', from: key, to: encodeUtf8('b') })),
     encodeQuery({ kind: 'retention' }),
+    encodeQuery({ kind: 'time', time: 9 as LogTimeMs }),
     encodeQuery({ kind: 'chunk', upload: 9, n: 3 }),
     encodeQuery({ kind: 'namespaces', at: undefined, resumeAt: undefined }),
     encodeQuery(lease(9)),

@@ -123,6 +123,7 @@ import {
 } from './range.ts';
 import { type ReadPoint, resolveReadPoint, type Unreadable } from './read-point.ts';
 import { Slice } from './slice.ts';
+import { readTimeQuery, readTimeResult, runTime, type TimeQuery, type TimeResult } from './time.ts';
 import {
   readUsageQuery,
   readUsageResult,
@@ -165,6 +166,7 @@ export type Query =
   | LeaseQuery
   | LeasesQuery
   | RetentionQuery
+  | TimeQuery
   | CompactionQuery
   | ChunkQuery
   | AccessQuery
@@ -185,6 +187,7 @@ interface Results {
   readonly leases: LeasesResult;
   readonly changes: ChangesResult;
   readonly retention: RetentionStatus;
+  readonly time: TimeResult;
   readonly compaction: { readonly oldest: Revision };
   readonly chunk: ChunkResult;
   readonly access: StoredRules;
@@ -216,6 +219,7 @@ const QueryKind = {
   'index-changes': 22,
   'index-terms': 23,
   'folder-usage': 24,
+  time: 25,
 } as const;
 /** The kind of a lease query by wide id, the 64-bit lease id of etcd's API. */
 const WIDE_LEASE = 21;
@@ -237,6 +241,7 @@ export function revisionNeededBy(query: Query): Revision | undefined {
     case 'leases':
     case 'compaction':
     case 'retention':
+    case 'time':
     case 'chunk':
     case 'access':
     case 'mirror':
@@ -295,6 +300,9 @@ export function encodeQuery(query: Query): Uint8Array {
     case 'compaction':
       writer.bytes8(encodeUtf8(query.namespace));
       break;
+    case 'time':
+      writer.u64(query.time);
+      break;
     case 'chunk':
       writeChunkQuery(writer, query);
       break;
@@ -346,6 +354,8 @@ function readQuery(reader: ByteReader): Query {
       return readChangesQuery(reader);
     case QueryKind.retention:
       return { kind: 'retention' };
+    case QueryKind.time:
+      return readTimeQuery(reader);
     case QueryKind.compaction:
       return { kind: 'compaction', namespace: decodeUtf8(reader.bytes8()) };
     case QueryKind.chunk:
@@ -434,6 +444,8 @@ export function runQuery(
       return runLeases(source.leases, query, new Slice(isTimeUp), writer);
     case 'retention':
       return writeRetained(writer, source.retention.retained);
+    case 'time':
+      return runTime(source, query, writer);
     case 'compaction':
       return void writer.u64(source.compactionMarks.oldestWatchableRevision(query.namespace));
     case 'chunk':
@@ -505,6 +517,8 @@ function readResult(
       return readChangesResult(reader);
     case 'retention':
       return readRetained(reader);
+    case 'time':
+      return readTimeResult(reader);
     case 'compaction':
       return { oldest: reader.u64() as Revision };
     case 'chunk':

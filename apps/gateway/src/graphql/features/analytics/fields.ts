@@ -3,14 +3,14 @@ import {
   CONSISTENCY,
   CURSOR,
   PREFIX,
-  REVISION,
+  REVISION_OR_TIME,
   namespaceOf,
 } from '../../schema/shared-arguments.ts';
 
 const SCAN_ARGUMENTS = `
     ${PREFIX}
     ${namespaceOf('keys')}
-    ${REVISION}
+    ${REVISION_OR_TIME}
     """
     If true, a scan that runs out of time returns a partial result, with a \`nextCursor\` to
     continue from. If false (the default), such a scan fails with DEADLINE_EXCEEDED.

@@ -1,5 +1,10 @@
 /** Schema fields for graph traversal over the edges in an index. */
-import { CONSISTENCY, MIN_REVISION, REVISION, namespaceOf } from '../../schema/shared-arguments.ts';
+import {
+  CONSISTENCY,
+  MIN_REVISION,
+  REVISION_OR_TIME,
+  namespaceOf,
+} from '../../schema/shared-arguments.ts';
 
 export const GRAPHS = `
 extend type Query {
@@ -44,7 +49,7 @@ extend type Query {
     """
     prefix: String
     ${namespaceOf('index')} = "default"
-    ${REVISION}
+    ${REVISION_OR_TIME}
     ${CONSISTENCY}
     ${MIN_REVISION}
   ): Traversal!

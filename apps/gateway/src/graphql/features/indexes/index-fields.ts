@@ -5,7 +5,7 @@ import {
   INDEX_BOUNDS,
   MIN_REVISION,
   PRESENT,
-  REVISION,
+  REVISION_OR_TIME,
   namespaceOf,
 } from '../../schema/shared-arguments.ts';
 
@@ -43,7 +43,7 @@ extend type Query {
     "If true, returns keys in descending index order. Default: false."
     reverse: Boolean
     ${namespaceOf('index')}
-    ${REVISION}
+    ${REVISION_OR_TIME}
     ${CONSISTENCY}
     ${MIN_REVISION}
   ): IndexPage

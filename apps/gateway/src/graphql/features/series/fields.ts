@@ -4,7 +4,7 @@ import {
   CURSOR,
   IDEMPOTENCY_KEY,
   MIN_REVISION,
-  REVISION,
+  REVISION_OR_TIME,
   namespaceOf,
 } from '../../schema/shared-arguments.ts';
 
@@ -42,7 +42,7 @@ extend type Query {
     limit: Int
     ${CURSOR}
     ${namespaceOf('time series')}
-    ${REVISION}
+    ${REVISION_OR_TIME}
     ${CONSISTENCY}
     ${MIN_REVISION}
   ): SeriesPage!

@@ -9,7 +9,7 @@
  * is then authorized again. A read is authorized again if the rules changed while it ran.
  *
  * `Authorizer` decides. `GuardedWatches` and `GuardedAdmin` guard watches and administration,
- * and `GuardedHistory` earlier values.
+ * `GuardedHistory` earlier values, and `GuardedTimes` the times of revisions.
  *
  * A caller's `Standing` can change at each `await`, also after it was authorized. An isolated user
  * is a guest, or one confined by permissions that refer to the claims in its token.
@@ -54,6 +54,7 @@ import { Authorizer, mayList, type NeedsOf } from './authorizer.ts';
 import { GuardedAdmin } from './guarded-admin.ts';
 import { GuardedWatches } from './guarded-watches.ts';
 import { GuardedHistory } from '../history/guarded-history.ts';
+import { GuardedTimes } from '../history/guarded-times.ts';
 import type { HistoryHorizon } from '../history/history-horizon.ts';
 import { refusalOfExistingKey, refusalOfFullQuota, withAbsenceChecks } from '../rights/creation.ts';
 import { refusalOfGuestIdempotencyKey, withGuestIdempotencyKey } from '../rights/guests.ts';
@@ -108,6 +109,7 @@ const ATTEMPTS_MAX = 10;
 
 export class GuardedClient implements KvCluster, ShareHolder {
   readonly admin: KvAdmin;
+  readonly times: GuardedTimes;
   readonly #client: KvCluster;
   readonly #access: Access;
   readonly #limits: Limits;
@@ -151,6 +153,7 @@ export class GuardedClient implements KvCluster, ShareHolder {
       this,
     );
     this.admin = new GuardedAdmin(client, this.#authorizer);
+    this.times = new GuardedTimes(client, this.#authorizer);
   }
 
   /** The caller's name. The name changes if the credentials are checked late. */

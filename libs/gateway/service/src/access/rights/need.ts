@@ -292,6 +292,8 @@ export function needsOfQuery(query: Query, kinds: DefinitionKinds): readonly Nee
     // any read of a compacted revision reveals it too.
     case 'compaction':
       return NO_PERMISSIONS;
+    // Callers ask through `GuardedTimes`, which has rules of its own.
+    case 'time':
     case 'retention':
     case 'mirror':
       return [CLUSTER_READ];

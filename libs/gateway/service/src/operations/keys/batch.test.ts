@@ -22,6 +22,7 @@ async function lastRead(answer: Failure): Promise<GetRequest | undefined> {
       min_revision: 3,
       snapshot: false,
       revision: 0,
+      time: '',
     },
     context,
   );
