@@ -34,15 +34,15 @@ export function testWatch(session: Session): void {
 
   test('--time reads the keys as they were, and starts a watch and the feed there', async () => {
     await kv.put('timed/a', 'old');
-    const time = (await kv.get('timed/a'))?.updatedAt.toISOString() ?? '';
-    const run = async (...words: string[]) => (await kvstore([...words, '--time', time])).stdout;
+    const time = (await kv.get('timed/a'))?.updatedAt?.toISOString() ?? '';
+    const run = (...words: string[]) => kvstore([...words, '--time', time]).out;
     // After this read, every write has a later time.
-    expect(await run('get', 'timed/a')).toBe('old');
+    expect(run('get', 'timed/a')).toBe('old');
     await kv.put('timed/b', 'new');
-    expect(await run('ls', 'timed/')).toBe('timed/a\n');
-    expect(await run('export', 'timed/', '--namespace', 'default')).not.toContain('timed/b');
-    expect(await run('watch', 'timed/', '--count', '1')).toContain('timed/b');
-    expect(await run('changes', '--prefix', 'timed/')).toContain('timed/b');
+    expect(run('ls', 'timed/')).toBe('timed/a\n');
+    expect(run('export', 'timed/', '--namespace', 'default')).not.toContain('timed/b');
+    expect(run('watch', 'timed/', '--count', '1')).toContain('timed/b');
+    expect(run('changes', '--prefix', 'timed/')).toContain('timed/b');
   });
 
   test.each([50, 150, 300])(

@@ -11,18 +11,24 @@ import { drawPrefix } from './choices.ts';
 /** Around the time of a change. The larger ones may reach past the last entry, or ahead of the clock. */
 const OFFSETS_MS = [-1, 0, 0, 1, 5, 50];
 
-export async function learnTime(caller: Caller, changedAt: string): Promise<void> {
-  const timeMs = Date.parse(changedAt) + caller.dice.pick(OFFSETS_MS);
+/** gRPC gives a `Timestamp`. */
+type WireTime = string | { readonly seconds: number; readonly nanos?: number };
+
+export async function learnTime(caller: Caller, changedAt: WireTime): Promise<void> {
+  const timeMs = millisecondsOf(changedAt) + caller.dice.pick(OFFSETS_MS);
   const [time, prefix] = [new Date(timeMs).toISOString(), drawPrefix(caller)];
   const request = { prefix, time, limit: 1, keys_only: true };
   const { call, reply } = await caller.send('List', request, [reads(prefix)]);
   const { revision = 0 } = reply ?? {};
   // The change log begins after the base.
   if (revision <= caller.scene.base) return;
-  const mismatch = ({ log: { times } }: State) => {
-    if ((times.at(revision)[0] as number) > timeMs) return `its revision is later than ${time}`;
-    return times.latestAt(revision) <= timeMs ? `a later revision is not after ${time}` : undefined;
-  };
+  const mismatch = ({ log }: State) => log.times.mismatchOf(timeMs, revision);
   caller.observe(call, { revision, weakFrom: revision, ignoresExpiry: true, mismatch });
   caller.knownTime = { time, revision };
+}
+
+function millisecondsOf(time: WireTime): number {
+  return typeof time === 'string'
+    ? Date.parse(time)
+    : time.seconds * 1_000 + (time.nanos ?? 0) / 1e6;
 }

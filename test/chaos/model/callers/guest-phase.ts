@@ -1,6 +1,7 @@
 /**
  * The last phase of a seed with roles. Guests, and a person without `kvstore:history`, keep views open while keys are
  * replaced and the clocks jump by more than two minutes. Then they read and watch at revisions on both sides of the jump.
+ * The administrator reads at times before, within and after the jump, which takes a new term of the leader.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { OperationName, ReplyOf, RequestOf } from '@kvstore/client';
@@ -36,6 +37,8 @@ export class GuestPhase {
   readonly #reads: PastRead[] = [];
   /** The cursors of listings from before the jump, with their revisions. */
   readonly #cursors = new Map<Caller, { readonly cursor: string; readonly revision: number }>();
+  /** The revisions that the administrator's listings at a time have named. */
+  readonly #timedReads: { readonly timeMs: number; readonly revision: number }[] = [];
   #writes = 0;
 
   /** `history` is that of the callers' scene, and has nothing of the earlier phases. */
@@ -68,7 +71,12 @@ export class GuestPhase {
     await this.#change();
     const aged = await admin.revision();
     const youngUntil = performance.now() + YOUNG_MS;
+    const agedMs = await this.#writeAndReadLogTime();
+    await this.#readAtTimes([agedMs - 1, agedMs, agedMs + 50]);
     const youngFrom = await this.#jump(folder);
+    const youngMs = await this.#writeAndReadLogTime();
+    const earlierTimes = this.#timedReads.map(({ timeMs }) => timeMs);
+    await this.#readAtTimes([...earlierTimes, agedMs + JUMP_MS / 2, youngMs - 1, youngMs + 50]);
     const firstLateWatch = history.watches.length;
     const work = this.#callers.map(async (caller) => {
       this.#watch(caller, youngFrom);
@@ -92,6 +100,7 @@ export class GuestPhase {
         watches,
       }),
       ...watchViolations(log, history.watches),
+      ...this.#timeViolations(log),
       ...history.violations,
     ];
     const codes = new Set(this.#reads.map(({ call }) => call.code));
@@ -99,6 +108,25 @@ export class GuestPhase {
       return violations;
     const reason = `the guests have not reached both sides of their horizon, but got ${[...codes].join(', ')}`;
     return [{ rule: 'progress', reason, calls: [] }];
+  }
+
+  async #readAtTimes(times: readonly number[]): Promise<void> {
+    for (const timeMs of times) {
+      const request = { prefix: PREFIX, time: new Date(timeMs).toISOString(), limit: 1 };
+      const { revision = 0 } = await this.#admin.call('List', request);
+      this.#timedReads.push({ timeMs, revision });
+    }
+  }
+
+  #timeViolations(log: ChangeLog): Violation[] {
+    return this.#timedReads.flatMap(({ timeMs, revision }): Violation[] => {
+      const first = this.#timedReads.find((read) => read.timeMs === timeMs)?.revision;
+      const reason =
+        first === revision
+          ? log.times.mismatchOf(timeMs, revision)
+          : `one time has had the revisions ${first} and ${revision}`;
+      return reason === undefined ? [] : [{ rule: 'history', reason, calls: [] }];
+    });
   }
 
   async #put(key: string): Promise<void> {

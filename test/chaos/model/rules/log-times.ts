@@ -45,6 +45,15 @@ export class LogTimes {
     return this.#bounds[this.#after(revision)]?.latestMs ?? Infinity;
   }
 
+  /** Says why `revision` cannot be the last one at or before this time. */
+  mismatchOf(timeMs: number, revision: number): string | undefined {
+    const time = new Date(timeMs).toISOString();
+    if ((this.at(revision)[0] as number) > timeMs)
+      return `revision ${revision} is later than ${time}`;
+    if (this.latestAt(revision) > timeMs) return undefined;
+    return `a revision after ${revision} is not later than ${time}`;
+  }
+
   /** The lowest revision at which the store may have reached this time. */
   firstRevisionAt(timeMs: number): number {
     const tooEarly = firstIndex(this.#bounds, ({ latestMs }) => latestMs >= timeMs) - 1;
