@@ -50,7 +50,7 @@ afterEach(() => kv.close());
 afterAll(() => gateway.close());
 
 test.each(READS)('%s at a time equals the read at its revision', async (name, request) => {
-  const read = (more: object) => kv.call(name, { ...request, ...more } as never);
+  const read = (more: object) => kv.call(name, { ...request, ...more });
   expect(await read({ time })).toEqual(await read({ revision }));
   expect(await read({ time })).not.toEqual(await read({}));
   await expect(read({ time, revision })).rejects.toThrow('cannot be combined with revision');
@@ -92,7 +92,7 @@ test('a time before the history names the oldest time, and the restore', async (
   const count = (ms: number) => kv.count('', { time: textOf(ms) });
   await expect(count(startMs - 1)).rejects.toMatchObject(refusal(startMs));
   expect(await count(startMs)).toBeGreaterThan(0);
-  gateway.client.compact();
+  await gateway.client.compact();
   await expect(count(startMs + 999)).rejects.toMatchObject(refusal(startMs + 1_000));
   await expect(kv.call('Changes', { time })).rejects.toMatchObject(refusal(startMs + 1_000));
   expect(await count(startMs + 1_000)).toBe(await kv.count());

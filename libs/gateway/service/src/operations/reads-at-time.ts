@@ -43,7 +43,7 @@ export function withTime<Name extends HandlerName>(
   const runAtTime: Handler<Name> = async (input, context) => {
     const timeLeft = new TimeLeft(context.timeoutMs);
     const request = await atRevision(input as never, context);
-    return handler(request as InputOf<Name>, { ...context, timeoutMs: Math.max(timeLeft.ms, 1) });
+    return handler(request, { ...context, timeoutMs: Math.max(timeLeft.ms, 1) });
   };
   return (input, context) =>
     (input as { readonly time?: string }).time
