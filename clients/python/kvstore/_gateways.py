@@ -111,7 +111,8 @@ class Gateways:
         try:
             if connection.sock is None:
                 connection.connect()
-            connection.sock.settimeout(connection.timeout)
+            else:
+                connection.sock.settimeout(connection.timeout)
             is_sent = True
             response = self._send(connection, method, path, headers, body)
             answer = response.read()
