@@ -133,21 +133,22 @@ describe('the leader is killed between commit and publish', () => {
 });
 
 describe('the storages of a majority are not there yet when a cluster is founded', () => {
-  test('log time is right all the same, and their coming ends no session', async () => {
+  test('the gateway waits for them, and their coming ends no session', async () => {
     await start();
     await Promise.all(cluster.nodes.map((node) => cluster.startConsensus(node)));
     const leader = await cluster.untilLed();
     await cluster.startStorage(leader);
-    const client = await cluster.client('gateway-1', leader);
-    const write = async (key: string): Promise<void> => {
-      const request = put(key, 'v', { ttlMs: 60_000 });
-      expect(await client.write(request, 5_000)).toMatchObject({ kind: 'decided' });
-    };
-    await write('a');
+    const client = await cluster.startClient('gateway-1', leader);
+    const sessions: number[] = [];
+    client.onSession = (id) => sessions.push(id);
+    await eventually('the gateway has a session', () => sessions.length > 0);
+    expect(client.notReadyReason).toBeDefined();
     await Promise.all(others(leader).map((node) => cluster.startStorage(node)));
-    await cluster.untilEqual();
-    await write('b');
+    await eventually('the client is ready', () => client.notReadyReason === undefined);
+    const request = put('a', 'v', { ttlMs: 60_000 });
+    expect(await client.write(request, 5_000)).toMatchObject({ kind: 'decided' });
     expect(await client.get(get('a'), 2_000)).toMatchObject({ kind: 'found' });
+    expect(sessions).toHaveLength(1);
     await cluster.untilEqual();
   });
 });
@@ -365,11 +366,11 @@ describe('a storage that missed everything', () => {
         return new StreamArchive({ ...cluster.identity, connection: dataBus.connection, frames });
       },
     });
-    const [first, second, third] = cluster.nodes as [NodeId, NodeId, NodeId];
-    await Promise.all(cluster.nodes.map((node) => cluster.startConsensus(node)));
-    await Promise.all([first, second].map((node) => cluster.startStorage(node)));
+    const third = cluster.nodes[2] as NodeId;
+    await cluster.startAll();
     const leader = await cluster.untilLed();
     const client = await cluster.client('gateway-1');
+    cluster.loseStorage(third);
     const write = async (key: string): Promise<void> => {
       const result = await client.write(put(key, 'v'.repeat(30_000)), 5_000);
       expect(result).toMatchObject({ kind: 'decided' });

@@ -208,6 +208,12 @@ export class NatsCluster {
   }
 
   async client(name: string, home: NodeId = this.nodes[0] as NodeId): Promise<ClusterClient> {
+    const client = await this.startClient(name, home);
+    await eventually('the client is ready', () => client.notReadyReason === undefined);
+    return client;
+  }
+
+  async startClient(name: string, home: NodeId): Promise<ClusterClient> {
     const lanes = await this.lanes('gateway', name);
     const client = new ClusterClient(DEFINITION_KINDS, {
       ...this.#shared(home, lanes),
@@ -218,7 +224,6 @@ export class NatsCluster {
     });
     this.#clients.push(client);
     client.start();
-    await eventually('the client is ready', () => client.notReadyReason === undefined);
     return client;
   }
 
