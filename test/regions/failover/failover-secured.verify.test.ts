@@ -36,7 +36,10 @@ function fileWith(name: string, content: string | Buffer): string {
 
 /** Each store has a certificate and a master key of its own. */
 function secured(name: string, authority: Authority): Record<string, string> {
-  const { certFile, keyFile } = authority.issue(name, { name, names: 'IP:127.0.0.1,DNS:localhost' });
+  const { certFile, keyFile } = authority.issue(name, {
+    name,
+    names: 'IP:127.0.0.1,DNS:localhost',
+  });
   return {
     KVSTORE_TLS_CERT_FILE: certFile,
     KVSTORE_TLS_KEY_FILE: keyFile,
