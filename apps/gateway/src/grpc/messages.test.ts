@@ -85,6 +85,7 @@ test('a GetRequest and a DeleteRequest are read as they were written', async () 
         ...message,
         key: Buffer.from(message.key),
         consistency: ConsistencyNumber[name],
+        time: '',
       });
     }),
   );

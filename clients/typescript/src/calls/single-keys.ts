@@ -223,7 +223,9 @@ export function buildPutItem(
               // The body is set below, without another copy of the value.
               value: '',
             };
-            return { ...buildHttpCall('Put', request, { keepsTtl }), body: bytesOf(encoded) };
+            // Text stays a string, which a mock can match.
+            const body = encoded.bytes ?? encoded.text ?? '';
+            return { ...buildHttpCall('Put', request, { keepsTtl }), body };
           },
           parseResult: ({ text }) => {
             const { version, revision } = JSON.parse(text) as Written;

@@ -51,6 +51,8 @@ export function withinTime<Result>(
           ? new KvError('DEADLINE_EXCEEDED', message, { retryable: true })
           : signal?.reason,
       );
+    // A deadline does not notice an abort that came before it.
+    if (signal?.aborted === true) reject(signal.reason);
     step.then(resolve, reject);
   }).finally(() => deadline.stop());
 }

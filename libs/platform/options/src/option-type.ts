@@ -129,7 +129,7 @@ export const fraction = optionType('number', 'a number from 0 to 1, such as 0.1'
 export const port = integer('port', 0, 65_535);
 
 export function byteSize(min: number, max: number): OptionType<number> {
-  const expectedText = `a size such as 64MB, from ${sizeText(min)} to ${sizeText(max)}`;
+  const expectedText = `a size from ${sizeText(min)} to ${sizeText(max)}`;
   return optionType('size', expectedText, (value) => {
     const bytes = parseByteSize(value);
     return bytes !== undefined && bytes >= min && bytes <= max ? bytes : undefined;

@@ -2,6 +2,7 @@
  * Delivers key changes once and in order, for `for await`: event by event, or in `batches()`. This
  * file is the reader's side. `WatchFeed` fills the queue, and resumes after an interruption.
  */
+import { invalid } from '../../model/checks.ts';
 import { Entry } from '../../model/entry.ts';
 import { KvError } from '../../model/errors.ts';
 import { addAbortListener, removeAbortListener } from '../../runtime/abort.ts';
@@ -118,7 +119,8 @@ export class Watch<Value = unknown>
    * the first batch is the whole snapshot, even an empty one, or has no events if the watch resumes.
    * Use this method instead of iterating over the watch.
    */
-  batches(): Batches<Value> {
+  batches(...options: never[]): Batches<Value> {
+    if (options.length > 0) throw invalid('batches() takes no options: give them to watch()');
     const batches = this.#readBatches({ merges: false });
     const finish = batches.return.bind(batches);
     // The `return` of a generator waits for a pending `next`, which a quiet watch never answers.
