@@ -45,13 +45,25 @@ export function routeThrough(proxy: ProxySettings, agent: Agent, protocol: strin
       () => (tunnel.timeoutMessage = undefined),
     );
     // Given a `socket`, an HTTPS agent starts TLS on it instead of opening a connection.
-    return protocol === 'https:' ? defaultConnect({ ...connectOptions, socket }) : socket;
+    if (protocol !== 'https:') return socket;
+    return afterHandshake(defaultConnect({ ...connectOptions, socket }));
   };
   // Returning undefined makes the agent wait for `done` to deliver the socket.
   agent.createConnection = (connectOptions, done) => {
     callbackify(route)(connectOptions, (error, socket) => done?.(error, socket));
     return undefined;
   };
+}
+
+/**
+ * A request drops a connection that has unread bytes, and the server's half of the handshake would
+ * count as such.
+ */
+async function afterHandshake(secure: Duplex): Promise<Duplex> {
+  const expire = () => secure.destroy(new Error(`no TLS handshake within ${TUNNEL_MS_MAX} ms`));
+  const timer = setTimeout(expire, TUNNEL_MS_MAX);
+  await once(secure, 'secureConnect').finally(() => clearTimeout(timer));
+  return secure;
 }
 
 async function openTunnel({ url, login }: ProxySettings, server: Server): Promise<Socket> {
