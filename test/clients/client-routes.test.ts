@@ -200,15 +200,17 @@ for (const [title, node] of RUNTIMES) {
       ]);
     });
 
-    (node === process.execPath ? test : test.skip)('nock may start after the client', async () => {
-      using store = await serve('store');
-      const code = `
+    // nock needs a later Node.js than 20.
+    if (node === process.execPath)
+      test('nock may start after the client', async () => {
+        using store = await serve('store');
+        const code = `
         const kv = new KvClient(url);
         const { default: nock } = await import(${JSON.stringify(import.meta.resolve('nock'))});
         nock(url).get(/keys/).reply(200, ${JSON.stringify(entryJson('mock'))});
         await show(kv);`;
-      expect(await output(store.url, code)).toEqual(['mock']);
-    });
+        expect(await output(store.url, code)).toEqual(['mock']);
+      });
 
     test.each(['{}', '{ fetch }'])(
       'without a free descriptor, a write of a client with %s fails for certain',

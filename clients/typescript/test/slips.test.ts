@@ -145,3 +145,7 @@ test('options that a call passes on to another are accepted', async () => {
   KvModule.forRootAsync({ imports: [], useFactory: () => ({ endpoints: 'store.invalid' }) });
   await new KvSinkServer(client, { sink: 'sink' }).close();
 });
+
+test('an operation without the field that its path needs is refused', async () => {
+  await expectRefusal((request) => kv.call('RoleSet', request), { name: 'a' }, 'the field role');
+});

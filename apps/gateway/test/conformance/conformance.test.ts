@@ -74,6 +74,20 @@ test.each(operations.map((each) => [each.method, each] as const))(
   },
 );
 
+test('an abort between two reads ends the stream of a large value', async () => {
+  const gateway = gateways['client'] as GatewayHarness;
+  const kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`);
+  await kv.put('streamed', new Uint8Array(4_000_000));
+  const abort = new AbortController();
+  const stream = (await kv.getStream('streamed', { signal: abort.signal })) as ReadableStream;
+  const reader = stream.getReader();
+  await reader.read();
+  reader.releaseLock();
+  abort.abort();
+  await expect(Array.fromAsync(stream)).rejects.toMatchObject({ name: 'AbortError' });
+  await kv.delete('streamed');
+});
+
 test('the client reads a large value that is older than all history, and every version that is still in history', async () => {
   const gateway = gateways['client'] as GatewayHarness;
   const kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`);

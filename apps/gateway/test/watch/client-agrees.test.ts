@@ -232,4 +232,5 @@ test('a watch ends without the snapshot if onReset fails', async () => {
   await expect(watch.next()).rejects.toThrow('the disk is full');
   expect(watch.revision).toBe(0);
   expect(() => kv.watch('w/', { onReset })).toThrow('onReset needs the option current');
+  expect(() => watch.batches({ current: true } as never)).toThrow('give them to watch()');
 });

@@ -187,6 +187,7 @@ function takeField(fields: Fields, field: string, check = checkPrintable): strin
 function takePath(fields: Fields, template: string, query: URLSearchParams): string {
   return template.replaceAll(/\{(\w+)([^}]*)\}/g, (_all, field: string, pattern: string) => {
     const text = takeField(fields, field, scalarText);
+    if (text === '' && pattern === '') throw invalid(`this operation needs the field ${field}`);
     if (!isDotSegment(text)) return encodeURIComponent(text);
     // A URL path cannot hold `.` or `..`, so such a value goes in the query, and its placeholder is
     // left empty. Only a placeholder with a pattern, such as `=**`, may be empty.
