@@ -30,8 +30,6 @@ const SERVICES = [
 ];
 
 const EXTERNAL = [
-  // A native addon, which npm installs for the platform.
-  '@node-rs/crc32',
   // Nest looks for these, and accepts that they are not installed.
   '@apollo/subgraph',
   '@fastify/multipart',
@@ -89,7 +87,7 @@ export const bundleOptions = (root) => [
       'dist/console/plot': 'apps/console/src/plots/plot-main.ts',
     },
     // The console is one file, so it has no chunk for the client's `transact`, `queue`, `once`, `elect` and `config`, and cannot call them.
-    external: ['*/on-demand.ts', '@node-rs/crc32'],
+    external: ['*/on-demand.ts'],
     plugins: [WITHOUT_UNUSED_CALLS],
     target: 'es2023',
     minify: true,

@@ -41,14 +41,7 @@ describe('a node that cannot start', () => {
   });
 
   test('because the package of its compression is missing says so', async () => {
-    const preload = join(directory.path, 'without-snappy.cjs');
-    writeFileSync(
-      preload,
-      `require('node:module').registerHooks({
-         resolve: (name, context, next) => next(name === 'snappy' ? 'missing' : name, context),
-       });`,
-    );
-    const env = { NODE_OPTIONS: `--require ${preload}` };
+    const env = { NAPI_RS_NATIVE_LIBRARY_PATH: join(directory.path, 'missing.node') };
     const output = await refusal({ env, args: ['--compression', 'snappy'] });
     expect(output).toContain('compression is snappy, and its native package cannot be loaded');
   });

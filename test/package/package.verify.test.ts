@@ -97,7 +97,7 @@ describe.each(KINDS)('from the %s', (kind, make) => {
   }, INSTALL_MS);
   afterAll(killLeftovers);
 
-  test('the installation is one package and its addons, without sources and tests, in at most 50 MB', () => {
+  test('the installation is one package and two addons, without sources and tests, in at most 50 MB', () => {
     const installed = readdirSync(join(project, 'node_modules'));
     expect(installed.filter((name) => !/^[.@]/.test(name))).toEqual([
       'kvstore',

@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import { nextChain } from './chain.ts';
+import { DATA_BYTES } from './crc32c-module.ts';
 import { crc32c } from './crc32c.ts';
 import { type Chain, chain, logIndex, term } from './identity.ts';
 import { encodeUtf8 } from './utf8.ts';
@@ -14,7 +15,7 @@ describe('CRC-32C', () => {
     expect(crc32c(Uint8Array.from({ length: 32 }, (_, i) => 31 - i))).toBe(0x113f_db5c);
   });
 
-  test('is the remainder of the polynomial for any length', () => {
+  test('is the remainder of the polynomial for any length, short or larger than the memory of its module', () => {
     const remainder = (bytes: Uint8Array): number => {
       let crc = -1;
       for (const byte of bytes) {
@@ -23,8 +24,9 @@ describe('CRC-32C', () => {
       }
       return ~crc >>> 0;
     };
-    const all = Uint8Array.from({ length: 400_000 }, (_, i) => (i * i) >>> 3);
-    for (const length of [...Array(700).keys(), 65_536, 399_001]) {
+    const all = Uint8Array.from({ length: 3 * DATA_BYTES + 100 }, (_, i) => (i * i) >>> 3);
+    const long = [DATA_BYTES - 1, DATA_BYTES, DATA_BYTES + 1, 2 * DATA_BYTES, 3 * DATA_BYTES + 17];
+    for (const length of [...Array(700).keys(), ...long]) {
       const bytes = all.subarray(3, 3 + length);
       expect([length, crc32c(bytes)]).toEqual([length, remainder(bytes)]);
     }

@@ -96,6 +96,14 @@ export function store(address: Code, value: Code): Code {
   return [...address, ...value, Op.store, /* alignment */ 0, /* offset */ 0];
 }
 
+export function load64(address: Code, offset: number): Code {
+  return [...address, Op.load64, /* alignment */ 0, ...unsignedLeb128(offset)];
+}
+
+export function store64(address: Code, offset: number, value: Code): Code {
+  return [...address, ...value, Op.store64, /* alignment */ 0, ...unsignedLeb128(offset)];
+}
+
 export function binary(operation: number, left: Code, right: Code): Code {
   return [...left, ...right, operation];
 }
@@ -114,6 +122,10 @@ export function local(number: number): Local {
     get: [Op.localGet, number],
     set: (value) => [...value, Op.localSet, number],
   };
+}
+
+export function ifThen(condition: Code, ...steps: readonly Code[]): Code {
+  return [...condition, Op.if, NO_RESULT, ...steps.flat(), Op.end];
 }
 
 /**

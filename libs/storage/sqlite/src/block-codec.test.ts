@@ -195,10 +195,10 @@ describe('in a process of its own', () => {
   });
 
   test('an addon that cannot be loaded is not reported as damage', () => {
-    const code = `
-      process.dlopen = () => { throw new Error('wrong platform'); };
-      try { decompress(${Compression.lz4}, Uint8Array.of(0), 0) } catch (error) { console.log(error.name, error.code, error.message) }`;
-    expect(run(code)).toMatch(/^DiskError OTHER the package lz4-napi cannot be loaded/);
+    const code = `try { decompress(${Compression.lz4}, Uint8Array.of(0), 0) } catch (error) { console.log(error.name, error.code, error.message) }`;
+    expect(run(code, '--no-addons')).toMatch(
+      /^DiskError OTHER the package lz4-napi cannot be loaded/,
+    );
   });
 
   test('a block that claims gigabytes is refused without allocating them', () => {
