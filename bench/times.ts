@@ -22,7 +22,7 @@ export async function benchTimes(args: readonly string[]): Promise<unknown> {
     revisions: { type: 'string', default: '1000000' },
     reads: { type: 'string', default: '3000' },
   });
-  const revisions = positiveInteger('revisions', given.revisions);
+  const revisions = positiveInteger('revisions', given.revisions, 8);
   const reads = positiveInteger('reads', given.reads);
   const teardown = new Teardown();
   const agent = new Agent({ keepAlive: true });
