@@ -58,7 +58,7 @@ function headline(layouts: readonly ProgramsResult[]): string {
   );
   const header = CALLERS.map((callers) => (callers === 1 ? '1 caller' : `${callers} callers`));
   return [
-    'Calls a second of one Node.js program, as a multiple of etcd with `etcd3`, so below 1 is slower. Documents have 500 bytes ([method, and NATS KV](docs/internals/benchmarks.md#what-a-program-gets)).',
+    'Calls a second of one Node.js program, as a multiple of etcd with `etcd3`, so below 1 is slower. Documents have 500 bytes ([method](docs/internals/benchmarks.md#what-a-program-gets)).',
     markdownTable(['call', 'layout', ...header], rows),
   ].join('\n\n');
 }
