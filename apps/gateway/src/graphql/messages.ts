@@ -105,6 +105,7 @@ function convertValue(type: FieldType, value: unknown, name: string): unknown {
   if (typeof type === 'object') {
     return type.is === 'message' ? messageOf(type, value as Fields) : value;
   }
+  if (name === 'time' && value === '') refuse('time is empty: leave it out to read the present.');
   if (typeof value === 'string') return checkedText(value);
   if (typeof value !== 'number') return value;
   // `shown` describes the allowed range in words, for the error message.

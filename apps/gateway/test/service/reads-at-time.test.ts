@@ -111,6 +111,17 @@ test.each([
   expect([answer.status, String(answer.body)]).toEqual([400, expect.stringContaining(cause)]);
 });
 
+test.each(['key(key: "k/a", time: "") { version }', 'keys(time: "") { totalCount }'])(
+  'GraphQL refuses %s',
+  async (field) => {
+    const body = JSON.stringify({ query: `{ ${field} }` });
+    const url = `http://127.0.0.1:${gateway.gateway.httpPort}/graphql`;
+    const headers = { 'content-type': 'application/json' };
+    const answer = await fetch(url, { method: 'POST', headers, body });
+    expect(await answer.text()).toContain('time is empty');
+  },
+);
+
 test('the feed begins after a time, which may be before the first write', async () => {
   const feed = (request: object) => kv.call('Changes', request);
   expect(await feed({ time })).toEqual(await feed({ after: String(revision) }));
