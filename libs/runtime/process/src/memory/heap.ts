@@ -46,8 +46,8 @@ const YOUNG_HEAP_BYTES = 32 * MIB;
  * after all code has been loaded.
  *
  * `garbageBytes` is how much garbage may accumulate. One half is for newly allocated ("young")
- * buffers, which V8 frees by scavenging. The other half is for older garbage, which `limitGarbage`
- * bounds.
+ * buffers. V8 frees those by its own limit, which cannot be set, so they may exceed their half. The
+ * other half is for older garbage, which `limitGarbage` bounds.
  */
 export function tuneHeaps(budget: GarbageBudget): void {
   setFlagsFromString(`--incremental-marking-soft-trigger=${SOFT_TRIGGER}`);
