@@ -1,6 +1,7 @@
 /** The newest release and this build get the same random documents of each released schema, and must answer alike. */
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { LEVEL_FLOOR } from '@kvstore/state-machine';
 import { type Dice, forSeeds } from '@kvstore/testing';
 import {
   buildSchema,
@@ -110,6 +111,8 @@ test.each(RELEASES_WITH_DEFINITIONS)(
     });
     const present = await NodeProcess.start({
       dataDir: mkdtempSync(join(directory.path, 'present')),
+      // A later level changes apply on purpose: counters become JSON.
+      env: { KVSTORE_FEATURE_LEVEL_LIMIT: String(LEVEL_FLOOR) },
     });
     for (const { rest } of [released, present]) await writeEveryDefinition(rest);
     let succeeded = 0;

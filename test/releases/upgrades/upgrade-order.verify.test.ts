@@ -78,7 +78,7 @@ test('half of the cluster is upgraded, rolled back and upgraded again, with kill
 
   await mixed.replace('released', 'storage-3');
   await eventually('it refuses to start', () => cluster.member('storage-3').state === 'exited');
-  expect(cluster.log('storage-3')).toContain(`needs feature level ${FEATURE_LEVEL}`);
+  expect(cluster.log('storage-3')).toContain('(DATA_DIR_OF_NEWER_VERSION)');
   await mixed.replace('current', 'storage-3');
   await writers.stop();
   expect(await mixed.expectEqualStates()).toMatchObject({
