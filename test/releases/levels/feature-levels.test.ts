@@ -34,6 +34,7 @@ import {
   encodeIndexSpec,
   EXEMPT,
   FOLDER_QUOTAS_LEVEL,
+  FOLDER_TRANSACTIONS_LEVEL,
   ID_BASE_LEVEL,
   INDEX_OPTIONS_LEVEL,
   INDEXES_LEVEL,
@@ -127,6 +128,7 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-30': { level: 30, hasLives: true },
   'level-31': { level: 31, hasLives: true },
   'level-32': { level: 32, hasLives: true },
+  'level-33': { level: 33, hasLives: true },
 };
 
 /** The levels that have changed what a mirror applies, and the entry from which their logs have a mirror. */
@@ -612,6 +614,26 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
     if (level < KEPT_CREATION_LEVEL) return { ...put, restored };
     return { ...put, restored, keptCreateRevision: revision(pick(0, 1, index, 2 ** 50)) };
   };
+  const replaceFolder = (): EncodableCommand => {
+    const content = { value: encodeUtf8('v'), contentType: '', tags: [], ttlMs: HOUR_MS };
+    const key = (n: number) => encodeUtf8(`f/${n}`);
+    const range = { key: key(0), end: pick(key(2), new Uint8Array(0)) };
+    const readAt = Math.max(0, machine.revision - pick(-1_000, 0, 0, 50));
+    const deletes = Array.from({ length: pick(0, 1, 1, 600) }, (_, n) => key(n + 1));
+    return {
+      kind: 'transaction',
+      principal: 'alice',
+      namespace: 'replaced',
+      ...NOT_ONCE,
+      ranges: [{ ...range, revision: readAt, count: random.below(2) }],
+      compares: [],
+      success: [
+        { kind: 'put', key: key(0), ...content },
+        ...deletes.map((each) => ({ kind: 'delete', key: each }) as const),
+      ],
+      failure: pick([], [{ kind: 'put', key: key(1), ...content }]),
+    };
+  };
   const command = (writer: ByteWriter): void => {
     if (level >= NESTED_TRANSACTIONS_LEVEL && due.length > 0)
       return encodeCommand(writer, due.shift() as EncodableCommand);
@@ -620,6 +642,8 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       const to = { revision: revision(index * pick(0, 20_000)), idBase: index * pick(1, 2 ** 32) };
       return encodeCommand(writer, { kind: 'skip-ahead', ...write, ...to });
     }
+    if (level >= FOLDER_TRANSACTIONS_LEVEL && random.below(6) === 0)
+      return encodeCommand(writer, replaceFolder());
     if (level >= RESTORED_METADATA_LEVEL && random.below(6) === 0)
       return encodeCommand(writer, putRestored());
     if (level >= PATCH_LEVEL && random.below(3) === 0) {

@@ -345,3 +345,10 @@ export { PAIR_WORK, pairWork, scanWork } from './work/prices.ts';
 export { WORK_LIMIT_MAX, WORK_LIMIT_MIN, type WorkLimit, workLimitFor } from './work/work-limit.ts';
 export { STEP_WORK_BUDGET, type WorkMeter, type WorkObserver } from './work/work-meter.ts';
 export { workLimitText } from './work/work-refusals.ts';
+export { SMALL_TRANSACTION_MAX } from './commands/transaction.ts';
+export {
+  failureOfRange,
+  type RangeCondition,
+  type RangeSummary,
+} from './transactions/range-condition.ts';
+export { FOLDER_TRANSACTIONS_LEVEL } from './feature-level.ts';

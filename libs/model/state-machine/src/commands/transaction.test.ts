@@ -1,11 +1,12 @@
 import { encodeUtf8 } from '@kvstore/std';
-import { JSON_COUNTERS_LEVEL } from '../feature-level.ts';
+import { FOLDER_TRANSACTIONS_LEVEL, JSON_COUNTERS_LEVEL } from '../feature-level.ts';
 import type { Compare } from '../keys/compare.ts';
 import { put, TestMachine } from '../machine.test-support.ts';
 import type { TransactionOutcome } from '../outcomes/outcome.ts';
 import { decodeRecord } from '../records/stored-record.ts';
 import { checkStore } from '../store-check.test-support.ts';
 import type { Operation } from '../transactions/operation.ts';
+import { requiredLevelOf } from './command-codec.ts';
 import type { TransactionCommand } from './transaction.ts';
 
 const bytes = encodeUtf8;
@@ -185,7 +186,7 @@ test('an expired key is removed first, in its own revision', () => {
 test.each<[string, Partial<TransactionCommand>, string]>([
   ['writes a key twice', { success: [putOf('a', '1'), get('b'), remove('a')] }, 'operation 2'],
   ['writes no key', { failure: [{ kind: 'delete', key: bytes('') }] }, 'operation 0'],
-  ['has 513 operations', { success: Array.from({ length: 513 }, () => get('a')) }, '512'],
+  ['has 4,097 operations', { success: Array.from({ length: 4_097 }, () => get('a')) }, '4096'],
 ])('a transaction that %s changes nothing', (_, more, detail) => {
   const [outcome] = machine.run([transaction(more)]);
   expect(outcome).toMatchObject({
@@ -200,4 +201,47 @@ test('a retry with the same idempotency key is answered alike', () => {
   const more = { idempotencyKey: 'x', digest: 7, success: [add('n', 1)] };
   expect(run(more)).toEqual(run(more));
   expect(machine.text('n')).toBe('1');
+});
+
+describe('a condition on a range', () => {
+  const asRead = (revision: number, count: number) => ({
+    ranges: [{ key: bytes('a'), end: bytes('c'), revision, count }],
+    success: [putOf('z', '1')],
+  });
+
+  beforeEach(() => {
+    machine.run([put('a', '1'), { ...put('b', '1'), ttlMs: 1_000 }], { stamp: 5_000_000 });
+  });
+
+  test.each<[string, readonly Operation[], boolean]>([
+    ['a write beside it', [putOf('c', '1')], true],
+    ['a new key', [putOf('aa', '1')], false],
+    ['an update', [putOf('a', '1')], false],
+    ['a delete', [remove('b')], false],
+    ['a delete and a new key', [remove('b'), putOf('aa', '1')], false],
+  ])('after %s', (_, success, holds) => {
+    run({ success }, 5_000_000);
+    expect(run(asRead(2, 2), 5_000_000).succeeded).toBe(holds);
+  });
+
+  test('fails once a key has expired, even if it is not removed yet', () => {
+    const backlog = Array.from({ length: 100 }, (_, n) => ({ ...put(`x${n}`, '1'), ttlMs: 500 }));
+    machine.run(backlog, { stamp: 5_000_000 });
+    const { failed } = run({ ...asRead(2, 2), success: [] }, 5_001_000);
+    expect(failed).toEqual([{ place: 0, modRevision: 1, version: 1 }]);
+    expect(machine.text('b', machine.machine.revision)).toBe('1');
+  });
+
+  test('has its place before the comparisons', () => {
+    const compares = [compare('a', 'version', 'equal', 7)];
+    const { failed } = run({ ...asRead(1, 2), compares }, 5_000_000);
+    expect(failed.map(({ place }) => place)).toEqual([0, 1]);
+  });
+});
+
+test.each<[string, Partial<TransactionCommand>]>([
+  ['513 operations', { success: Array.from({ length: 513 }, () => get('a')) }],
+  ['a range', { ranges: [{ key: bytes(''), end: bytes(''), revision: 0, count: 0 }] }],
+])('a transaction with %s needs a level that the previous release lacks', (_, more) => {
+  expect(requiredLevelOf(transaction(more))).toBe(FOLDER_TRANSACTIONS_LEVEL);
 });

@@ -6,6 +6,7 @@
  *   2. From feature level 17 on, the ids of the uploads that hold its large values.
  *   3. The comparisons, the operations for success, and the operations for failure. Each of these
  *      three lists begins with a u16 count.
+ *   4. From feature level 33 on, such a list of conditions on ranges (`range-condition.ts`).
  *
  * A comparison is a key (after its u16 length), a u8 target, a u8 relation, and an operand. If the
  * target is the key's value, the operand is bytes (after their u32 length), and otherwise a u64.
@@ -13,7 +14,9 @@
  */
 import { invalidContent, invalidKey, invalidTtl } from '../command-validity.ts';
 import { compareLevel, readCompare, writeCompare } from '../keys/compare.ts';
-import { TRANSACTION_UPLOADS_LEVEL } from '../feature-level.ts';
+import { FOLDER_TRANSACTIONS_LEVEL, TRANSACTION_UPLOADS_LEVEL } from '../feature-level.ts';
+import { NestedLimits } from '../nested/branch.ts';
+import { invalidSpan } from '../nested/nested-transaction.ts';
 import { earlierWrites } from '../transactions/earlier-writes.ts';
 import {
   RECORD_BYTES_MAX,
@@ -33,6 +36,11 @@ import {
   uploadsOf,
 } from '../transactions/operation.ts';
 import {
+  RANGE_CONDITION_BYTES,
+  readRangeCondition,
+  writeRangeCondition,
+} from '../transactions/range-condition.ts';
+import {
   invalidUploads,
   UPLOADED_BYTES,
   UploadReader,
@@ -49,8 +57,8 @@ import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
 
 const COMMAND_NUMBER = 7;
-/** Limit for the operations of both lists together, and for the comparisons. */
-const OPERATIONS_MAX = 512;
+/** The limit on `sizeOf` below `FOLDER_TRANSACTIONS_LEVEL`. */
+export const SMALL_TRANSACTION_MAX = 512;
 /**
  * Upper bounds for the bytes that the outcome needs for one failed comparison, and for one
  * operation's result.
@@ -65,17 +73,21 @@ export interface TransactionCommand extends Write, FlatTransaction {
 
 export const transaction: WriteType<TransactionCommand> = {
   number: COMMAND_NUMBER,
-  requiredLevel({ compares, success, failure }) {
+  requiredLevel(request) {
+    const { ranges, compares, success, failure } = request;
+    if (ranges !== undefined || sizeOf(request) > SMALL_TRANSACTION_MAX)
+      return FOLDER_TRANSACTIONS_LEVEL;
     let level = Math.max(levelOfOperations(success), levelOfOperations(failure));
     for (const each of compares) level = Math.max(level, compareLevel(each));
     return level;
   },
   // Returns one upper bound for both the encoded command and its outcome. So each comparison and
   // operation counts with its size in the command or in the outcome, whichever is larger.
-  bytesMax({ compares, success, failure }) {
+  bytesMax({ ranges = [], compares, success, failure }) {
     // Begin with the fields that every write has. A transaction has no key or conditions of its
     // own.
     let bytes = keyWriteBytesMax(NO_KEY, []);
+    for (const { key, end } of ranges) bytes += RANGE_CONDITION_BYTES + key.length + end.length;
     for (const { key, operand } of compares) {
       const operandBytes = typeof operand === 'number' ? 0 : operand.length;
       // 12 bytes cover the key's length (2), the target and relation (2), and the operand or its
@@ -96,7 +108,7 @@ export const transaction: WriteType<TransactionCommand> = {
     }
     return bytes + Math.min(recordsBytes, TOTAL_RECORD_BYTES_MAX);
   },
-  encode(writer, { idempotencyKey, compares, success, failure }, level) {
+  encode(writer, { idempotencyKey, ranges = [], compares, success, failure }, level) {
     writeIdempotencyKey(writer, idempotencyKey);
     if (level >= TRANSACTION_UPLOADS_LEVEL)
       writeUploadIds(writer, uploadsOf(success, failure) ?? []);
@@ -104,6 +116,9 @@ export const transaction: WriteType<TransactionCommand> = {
     for (const each of compares) writeCompare(writer, each);
     writeOperations(writer, success);
     writeOperations(writer, failure);
+    if (level < FOLDER_TRANSACTIONS_LEVEL) return;
+    writer.u16(ranges.length);
+    for (const each of ranges) writeRangeCondition(writer, each);
   },
   decode(reader, { principal, namespace }, level) {
     const idempotencyKey = readIdempotencyKey(reader);
@@ -113,21 +128,35 @@ export const transaction: WriteType<TransactionCommand> = {
     const read = (): Operation => readOperation(reader, level, uploads);
     const success = reader.list(reader.u16(), read);
     const failure = reader.list(reader.u16(), read);
+    const rangeCount = level >= FOLDER_TRANSACTIONS_LEVEL ? reader.u16() : 0;
+    const ranges =
+      rangeCount === 0 ? undefined : reader.list(rangeCount, () => readRangeCondition(reader));
     uploads?.end();
     // A digest of the bytes read since `start`. If the idempotency key is used again, the digest
     // tells a retry from a different request.
     const digest = requestDigest(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey });
     const kind = 'transaction';
-    return { kind, namespace, principal, idempotencyKey, digest, compares, success, failure };
+    return {
+      kind,
+      namespace,
+      principal,
+      idempotencyKey,
+      digest,
+      ranges,
+      compares,
+      success,
+      failure,
+    };
   },
   // Returns the violated rule, or undefined if the transaction is valid.
-  invalidReason({ compares, success, failure }) {
-    const operations = success.length + failure.length;
-    if (Math.max(operations, compares.length) > OPERATIONS_MAX) {
-      return `a transaction has at most ${OPERATIONS_MAX} operations and as many compares`;
-    }
+  invalidReason(command) {
+    const { ranges, success, failure } = command;
+    const { operationsMax } = NestedLimits;
+    if (sizeOf(command) > operationsMax)
+      return `a transaction has at most ${operationsMax} operations and as many compares`;
     const uploads = uploadsOf(success, failure);
     return (
+      ranges?.map(invalidSpan).find(Boolean) ??
       invalidOperations(success) ??
       invalidOperations(failure) ??
       (uploads && invalidUploads(uploads))
@@ -139,6 +168,11 @@ export const transaction: WriteType<TransactionCommand> = {
   apply: (keyspace, command) =>
     keyspace.work.runInterruptibly(() => runFlatTransaction(keyspace, command.namespace, command)),
 };
+
+/** The operations of both lists together, or the comparisons if they are more. */
+function sizeOf({ ranges, compares, success, failure }: FlatTransaction): number {
+  return Math.max(success.length + failure.length, compares.length + (ranges?.length ?? 0));
+}
 
 function invalidOperations(operations: readonly Operation[]): string | undefined {
   // For each operation, the index of an earlier one that writes the same key, or -1.

@@ -12,7 +12,6 @@
  * which is therefore checked after each of the two.
  */
 import { compareBytes, type Revision } from '@kvstore/std';
-import { LIVE_SCANS_LEVEL } from '../feature-level.ts';
 import {
   growthOf,
   type LoadedKey,
@@ -111,7 +110,7 @@ export class NestedRun {
     const puts = this.#chosenOperations.filter((leaf) => leaf.kind === 'put');
     const deletes = this.#chosenOperations.filter((leaf) => leaf.kind === 'delete');
     const refusal =
-      this.#refusalOfScanLimit() ??
+      this.#spanReader.refusalOfScanLimit() ??
       this.#refusalOfDuplicates(puts, deletes) ??
       this.#preparePuts(puts) ??
       this.#refusalOfReads(currentRevision) ??
@@ -138,16 +137,6 @@ export class NestedRun {
       if (operation.kind === 'branch') this.#chooseOperations(operation);
       else this.#chosenOperations.push(operation);
     }
-  }
-
-  #refusalOfScanLimit(): Rejected | undefined {
-    if (!this.#spanReader.isLimitExceeded) return undefined;
-    const counted =
-      this.#keyspace.featureLevel < LIVE_SCANS_LEVEL
-        ? 'with those that were deleted lately and every 4 KiB of a value'
-        : 'where every 4 KiB of a value counts as another key';
-    const detail = `the ranges of the transaction pass more than ${NestedLimits.scannedKeysMax} keys, ${counted}`;
-    return this.#rejected(RejectCode.tooManyKeys, detail);
   }
 
   #refusalOfDuplicates(puts: readonly NestedPut[], deletes: readonly Span[]): Rejected | undefined {
@@ -226,7 +215,7 @@ export class NestedRun {
         if (refusal !== undefined) return refusal;
       }
     }
-    return this.#refusalOfScanLimit();
+    return this.#spanReader.refusalOfScanLimit();
   }
 
   *#liveKeysOf(span: Span): Iterable<LoadedKey> {

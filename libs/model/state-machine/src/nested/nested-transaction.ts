@@ -118,7 +118,7 @@ export function invalidBranch(root: Branch): string | undefined {
   return reason ?? (uploads.length === 0 ? undefined : invalidUploads(uploads));
 }
 
-function invalidSpan({ key, end = NO_KEY }: Span): string | undefined {
+export function invalidSpan({ key, end = NO_KEY }: Span): string | undefined {
   const { boundBytesMax: max } = NestedLimits;
   return Math.max(key.length, end.length) > max ? `a bound has at most ${max} bytes` : undefined;
 }

@@ -1,5 +1,5 @@
 /**
- * Reads the spans (single keys or key ranges) of one nested transaction. The ranges share one limit
+ * Reads the spans (single keys or key ranges) of one transaction. The ranges share one limit
  * on the number of scanned keys, which is separate from the work budget, `keyspace.work`. A single
  * key counts towards it only if the chunks of a large value are read.
  *
@@ -7,7 +7,9 @@
  * stores are counted (`Keyspace.storedKeys`).
  */
 import { assert, compareBytes } from '@kvstore/std';
+import { LIVE_SCANS_LEVEL } from '../feature-level.ts';
 import type { Keyspace } from '../keys/keyspace.ts';
+import { RejectCode, type Rejected, rejected } from '../outcomes/outcome.ts';
 import type { LazyRecord } from '../records/lazy-record.ts';
 import { decodeRecord, readLiveVersion, type StoredRecord } from '../records/stored-record.ts';
 import { readWork } from '../work/prices.ts';
@@ -37,6 +39,17 @@ export class SpanReader {
   /** Whether the limit is exceeded. All later results for ranges are incomplete. */
   get isLimitExceeded(): boolean {
     return this.#scanBudget < 0;
+  }
+
+  refusalOfScanLimit(): Rejected | undefined {
+    if (!this.isLimitExceeded) return undefined;
+    const { featureLevel, revision } = this.#keyspace;
+    const counted =
+      featureLevel < LIVE_SCANS_LEVEL
+        ? 'with those that were deleted lately and every 4 KiB of a value'
+        : 'where every 4 KiB of a value counts as another key';
+    const detail = `the ranges of the transaction pass more than ${NestedLimits.scannedKeysMax} keys, ${counted}`;
+    return rejected(RejectCode.tooManyKeys, revision, detail);
   }
 
   /** Whether the comparison holds for every key of its span. */

@@ -9,6 +9,7 @@ import { JSON_COUNTERS_LEVEL } from '../feature-level.ts';
 import { type Compare, comparisonHolds } from '../keys/compare.ts';
 import type { LoadedKey, NewValue } from '../keys/key-change.ts';
 import type { Keyspace } from '../keys/keyspace.ts';
+import { SpanReader } from '../nested/span-reader.ts';
 import {
   type FailedCompare,
   type OperationResult,
@@ -23,6 +24,7 @@ import { isRejected, UploadedValues } from '../uploads/uploaded-values.ts';
 import { commitTransaction } from './commit.ts';
 import { earlierWrites } from './earlier-writes.ts';
 import { type FlatTransaction, isUploaded, type Operation, uploadsOf } from './operation.ts';
+import { failureOfRange, type RangeCondition, summarizeRange } from './range-condition.ts';
 
 /**
  * The size limit of a record that a get returns in the outcome. The limit is low, because every
@@ -37,9 +39,11 @@ const NO_EARLIER_WRITE = -1;
 export function runFlatTransaction(
   keyspace: Keyspace,
   namespace: string,
-  { compares, success, failure }: FlatTransaction,
+  { ranges, compares, success, failure }: FlatTransaction,
 ): Outcome {
-  const failed = failedCompares(keyspace, namespace, compares);
+  const failed = ranges === undefined ? [] : failedRanges(keyspace, namespace, ranges);
+  if (!Array.isArray(failed)) return failed;
+  failed.push(...failedCompares(keyspace, namespace, compares, ranges?.length ?? 0));
   const succeeded = failed.length === 0;
   const operations = succeeded ? success : failure;
   const referencedUploads = uploadsOf(success, failure);
@@ -63,10 +67,24 @@ export function runFlatTransaction(
   });
 }
 
+function failedRanges(
+  keyspace: Keyspace,
+  namespace: string,
+  ranges: readonly RangeCondition[],
+): FailedCompare[] | Rejected {
+  const spans = new SpanReader(keyspace, namespace);
+  const failed = ranges.flatMap(
+    (range, place) =>
+      failureOfRange(range, place, summarizeRange(spans, range), keyspace.revision) ?? [],
+  );
+  return spans.refusalOfScanLimit() ?? failed;
+}
+
 function failedCompares(
   keyspace: Keyspace,
   namespace: string,
   compares: readonly Compare[],
+  firstPlace: number,
 ): readonly FailedCompare[] {
   const failed: FailedCompare[] = [];
   for (const [index, compare] of compares.entries()) {
@@ -74,7 +92,7 @@ function failedCompares(
     if (comparisonHolds(compare, loadedKey.live, (length) => keyspace.valueUpTo(loadedKey, length)))
       continue;
     const { modRevision = 0 as Revision, version = 0 } = loadedKey.live ?? {};
-    failed.push({ place: index, modRevision, version });
+    failed.push({ place: firstPlace + index, modRevision, version });
   }
   return failed;
 }
