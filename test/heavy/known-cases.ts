@@ -1,4 +1,5 @@
 /** Requests that took released nodes down, or were refused by an idle one. Each begins with an empty store. */
+import { Limits } from '@kvstore/contract';
 import { etcdRange } from './clients.ts';
 import { codesOf } from './bursts.ts';
 import { PREFIX, times } from './contents.ts';
@@ -28,6 +29,20 @@ export const KNOWN_CASES = {
     await trial.atomicWrite('transaction', () =>
       trial.clients.send('REST', 'Transaction', HEAVY_TRANSACTION),
     );
+  },
+
+  async 'transactions: the largest one that replaces a folder'(trial) {
+    const { transactionOperationsMax: count } = Limits;
+    const entry = (n: number) => ({ key: keyOf(n), value: 'v'.repeat(n < 500 ? 7_500 : 40) });
+    await putAll(trial, count, entry);
+    const { revision } = await trial.clients.require<{ revision: number }>('List', { limit: 1 });
+    const replace = (length: number) => () =>
+      trial.clients.send('REST', 'Transaction', {
+        if_unchanged: [{ prefix: PREFIX, revision, count }],
+        operations: times(length, (n) => ({ type: 'PUT', ...entry(n) })),
+      });
+    expect((await trial.atomicWrite('too many', replace(count + 1))).code).toBe('INVALID_ARGUMENT');
+    expect((await trial.atomicWrite('transaction', replace(count))).code).toBe('OK');
   },
 
   async 'indexes: a batch and a range delete of 1,000 long keys'(trial) {

@@ -65,6 +65,7 @@ export const WORST: Partial<Readonly<Record<OperationName, Worst>>> = {
   // Writes replace the first value, and delete the last one.
   Get: ['read', ({ content }) => ({ key: content.key(1) })],
   History: ['read', (material) => ({ ...firstKey(material), limit })],
+  Revisions: ['read', () => ({ prefix, limit })],
   List: ['read', () => ({ prefix, limit })],
   BatchGet: ['read', manyKeys],
   // Without a bound, the query visits each key once for each of its elements.

@@ -38,6 +38,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     namespaces: 'lists the namespaces and their sizes',
   },
   'History and change feeds': {
+    revisions: 'reads a page of the revisions of a prefix',
     changes: 'reads a page of the changes after a cursor',
     sink: 'delivers changes to NATS, Kafka or a webhook',
     retention: 'shows or sets how much history is kept',

@@ -8,7 +8,8 @@ export type {
   UsageOptions,
 } from './queries/analytics.ts';
 export { Atomic } from './keys/atomic.ts';
-export type { Check, Committed, Held, OperationResult } from './keys/atomic.ts';
+export type { Check, Committed, Held, OperationResult, RangeState } from './keys/atomic.ts';
+export type { KeyChange, Revision } from './queries/revisions.ts';
 export { Collection } from './collections/collection.ts';
 export type { InputOf, OutputOf, StandardSchema } from './collections/value-schema.ts';
 export type { Config } from './config/config.ts';

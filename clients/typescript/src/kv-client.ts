@@ -77,6 +77,7 @@ import { countMatches, type CountMatchesOptions, type FindOptions } from './quer
 import type { ExactMatch, FieldValue, Match } from './queries/match.ts';
 import { countKeys } from './queries/listing.ts';
 import { SampleClock } from './queries/sample-clock.ts';
+import { type Revision, revisions } from './queries/revisions.ts';
 import { Series, seriesNames } from './queries/series.ts';
 import { type Traversal, traverse, type TraverseOptions } from './queries/traverse.ts';
 
@@ -360,6 +361,11 @@ export class KvClient implements AsyncDisposable {
     options: HistoryOptions = {},
   ): AsyncGenerator<Entry<Value>, void, undefined> {
     return history(this.#context.ofCaller(), key, options);
+  }
+
+  /** Yields the retained revisions that changed a key with this prefix, newest first. */
+  revisions(prefix: string, options: CallOptions = {}): AsyncGenerator<Revision, void, undefined> {
+    return revisions(this.#context.ofCaller(), prefix, options);
   }
 
   /**

@@ -17,12 +17,22 @@ import type { JsonInput } from './resolvers/json-scalar.ts';
 type Input = Readonly<Record<string, unknown>>;
 
 /** The members that restrict a write, in whichever input they occur. */
-const GUARDS = ['conditions', 'compare', 'ifVersion', 'prefix', 'start', 'end', 'from', 'to'];
+const GUARDS = [
+  'conditions',
+  'compare',
+  'ifUnchanged',
+  'ifVersion',
+  'prefix',
+  'start',
+  'end',
+  'from',
+  'to',
+];
 /** A comparison has its operand in one of these members. */
 const OPERANDS = ['number', 'text', 'json', 'value'];
 const LOWER_BOUNDS = ['prefix', 'start', 'from'];
 /** The input members that hold lists of writes or comparisons. */
-const LIST_MEMBERS = ['operations', 'compare', 'success', 'failure', 'entries'];
+const LIST_MEMBERS = ['operations', 'compare', 'ifUnchanged', 'success', 'failure', 'entries'];
 /**
  * Detects a value that was passed through `JSON.stringify` by mistake: a JSON string whose content
  * starts like an object, or like a list of objects or strings.

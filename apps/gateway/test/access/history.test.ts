@@ -145,6 +145,14 @@ describe.each([
     expect(await revisionsOf({ cursor: page.next_cursor })).toEqual([after]);
   });
 
+  test('gets the revisions of a folder from the horizon on', async () => {
+    const { after } = await replaceSecrets(folder);
+    pass(TWO_MINUTES);
+    const { revision } = await store.admin.put(phone, {});
+    const page = await kv.call('Revisions', { prefix: folder });
+    expect(page).toMatchObject({ revisions: [{ revision }], oldest: after });
+  });
+
   test('continues an old listing in the present, and reads only kept versions in a batch', async () => {
     await store.admin.put(`${folder}a`, '');
     await store.admin.put(phone, 'secret');

@@ -25,6 +25,7 @@ export const rows: Readonly<Record<OperationName, Row>> = {
   Delete: { request: { key }, needs: ['kvstore:write'] },
   List: { request: { prefix: 'own/' }, needs: ['kvstore:list', 'kvstore:read'] },
   History: { request: { key }, needs: ['kvstore:read'] },
+  Revisions: { request: { prefix: 'own/' }, needs: ['kvstore:list', 'kvstore:read'] },
   IndexAdd: {
     request: { name: 'own', prefix: 'own/', fields: ['tag:team'] },
     needs: ['cluster:write', 'cluster:read', 'kvstore:list', 'kvstore:read'],
@@ -162,6 +163,7 @@ export const fields: Readonly<Record<string, readonly [OperationName, string]>> 
   node: ['Get', 'node(id: "default/own/a") { id }'],
   keys: ['List', 'keys(prefix: "own/") { nodes { text } }'],
   index: ['IndexQuery', 'index(name: "own") { nodes { text } }'],
+  revisions: ['Revisions', 'revisions(prefix: "own/") { revision }'],
   history: ['History', 'history(key: "own/a") { nodes { text } }'],
   batchGet: ['BatchGet', 'batchGet(keys: ["own/a"]) { text }'],
   namespaces: ['Namespaces', 'namespaces { name }'],

@@ -14,6 +14,7 @@ import {
 import { batchDelete, batchGet, batchPut } from './cases/batch.ts';
 import { deleteRange } from './cases/delete-range.ts';
 import { history } from './cases/history.ts';
+import { revisions } from './cases/revisions.ts';
 import { indexAdd, indexGet, indexList, indexQuery, indexRemove } from './cases/indexes.ts';
 import { leaseGet, leaseGrant, leaseKeepAlive, leaseRevoke } from './cases/leases.ts';
 import { list } from './cases/list.ts';
@@ -69,6 +70,7 @@ type Elsewhere =
 const covered: Readonly<Record<Exclude<OperationName, Elsewhere>, OperationCases>> = {
   List: list,
   History: history,
+  Revisions: revisions,
   IndexAdd: indexAdd,
   IndexQuery: indexQuery,
   IndexGet: indexGet,

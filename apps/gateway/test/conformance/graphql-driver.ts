@@ -94,6 +94,19 @@ const questions: Readonly<Record<string, (request: Fields) => Question | undefin
       return { ...page, entries, next_cursor: next };
     },
   }),
+  Revisions: (request) => {
+    const fields = 'revision time changeCount changes { type key version }';
+    const question = query(
+      'revisions',
+      `revision oldest nextCursor revisions { ${fields} }`,
+    )(request);
+    const lowerType = (name: string, value: unknown) =>
+      name === 'type' ? String(value).toLowerCase() : value;
+    return {
+      ...question,
+      reply: ({ revisions }) => JSON.parse(JSON.stringify(revisions), lowerType) as Fields,
+    };
+  },
   // GraphQL returns only a list, so the revision is missing.
   Namespaces: (request) => ({
     document: `query ($consistency: Consistency, $minRevision: BigInt) {
@@ -210,11 +223,17 @@ const questions: Readonly<Record<string, (request: Fields) => Question | undefin
     reply: ({ lock }) => lock as Fields,
   }),
   LockRelease: mutation('lockRelease', 'LockReleaseInput', 'existed revision'),
-  Transaction: mutation(
-    'transaction',
-    'TransactionInput',
-    `succeeded revision results { type key version existed number entry { ${ENTRY} } }`,
-  ),
+  Transaction: (request) => {
+    // The entries of thousands of operations would exceed the limit on the fields of an answer.
+    const isLarge =
+      (request['operations'] as readonly Fields[] | undefined)?.at(1_000) !== undefined;
+    const results = `type key version existed number ${isLarge ? '' : `entry { ${ENTRY} }`}`;
+    return mutation(
+      'transaction',
+      'TransactionInput',
+      `succeeded revision results { ${results} }`,
+    )(request);
+  },
 };
 
 /** Builds a query with its arguments inlined in the document. Upper-case text is treated as an enum value. */

@@ -33,6 +33,9 @@ type KVStoreClient interface {
 	// Lists the versions of a key. The newest is first, and deletions and expirations are included.
 	// Example: {"key": "greeting"}
 	History(ctx context.Context, in *HistoryRequest, opts ...grpc.CallOption) (*HistoryResponse, error)
+	// Lists the revisions that changed a folder. The newest is first, and each names the keys that it wrote and removed.
+	// Example: {"prefix": "gr", "limit": 10}
+	Revisions(ctx context.Context, in *RevisionsRequest, opts ...grpc.CallOption) (*RevisionsResponse, error)
 	// Lists the non-empty namespaces, with their sizes.
 	// Example: {}
 	Namespaces(ctx context.Context, in *NamespacesRequest, opts ...grpc.CallOption) (*NamespacesResponse, error)
@@ -440,6 +443,15 @@ func (c *kVStoreClient) List(ctx context.Context, in *ListRequest, opts ...grpc.
 func (c *kVStoreClient) History(ctx context.Context, in *HistoryRequest, opts ...grpc.CallOption) (*HistoryResponse, error) {
 	out := new(HistoryResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/History", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) Revisions(ctx context.Context, in *RevisionsRequest, opts ...grpc.CallOption) (*RevisionsResponse, error) {
+	out := new(RevisionsResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/Revisions", in, out, opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -1344,6 +1356,9 @@ type KVStoreServer interface {
 	// Lists the versions of a key. The newest is first, and deletions and expirations are included.
 	// Example: {"key": "greeting"}
 	History(context.Context, *HistoryRequest) (*HistoryResponse, error)
+	// Lists the revisions that changed a folder. The newest is first, and each names the keys that it wrote and removed.
+	// Example: {"prefix": "gr", "limit": 10}
+	Revisions(context.Context, *RevisionsRequest) (*RevisionsResponse, error)
 	// Lists the non-empty namespaces, with their sizes.
 	// Example: {}
 	Namespaces(context.Context, *NamespacesRequest) (*NamespacesResponse, error)
@@ -1723,6 +1738,9 @@ func (UnimplementedKVStoreServer) List(context.Context, *ListRequest) (*ListResp
 }
 func (UnimplementedKVStoreServer) History(context.Context, *HistoryRequest) (*HistoryResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method History not implemented")
+}
+func (UnimplementedKVStoreServer) Revisions(context.Context, *RevisionsRequest) (*RevisionsResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method Revisions not implemented")
 }
 func (UnimplementedKVStoreServer) Namespaces(context.Context, *NamespacesRequest) (*NamespacesResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Namespaces not implemented")
@@ -2108,6 +2126,24 @@ func _KVStore_History_Handler(srv interface{}, ctx context.Context, dec func(int
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(KVStoreServer).History(ctx, req.(*HistoryRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_Revisions_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RevisionsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).Revisions(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/Revisions",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).Revisions(ctx, req.(*RevisionsRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -3848,6 +3884,10 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "History",
 			Handler:    _KVStore_History_Handler,
+		},
+		{
+			MethodName: "Revisions",
+			Handler:    _KVStore_Revisions_Handler,
 		},
 		{
 			MethodName: "Namespaces",

@@ -3,6 +3,7 @@
  * the request itself.
  */
 import type { OperationName } from '../http/operation-call.ts';
+import type { Range } from '../model/range.ts';
 import type { Claim } from './call-order.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -44,7 +45,10 @@ export function claimOf(
   const keys = items.map((item) =>
     typeof item === 'object' ? (item as Fields | null)?.['key'] : item,
   );
-  return { namespace, keys: keys.filter((key) => typeof key === 'string'), isWrite: writes };
+  const claim = { namespace, keys: keys.filter((key) => typeof key === 'string'), isWrite: writes };
+  // A condition on a range must see the client's earlier writes, and none of its later ones.
+  const [range, ...others] = [fields['if_unchanged'] ?? []].flat() as readonly Range[];
+  return range ? { ...claim, range: others.length === 0 ? range : {} } : claim;
 }
 
 /** A missing namespace means the client's, and an empty one means `default`. */

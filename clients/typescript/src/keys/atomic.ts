@@ -2,10 +2,16 @@
  * Several changes that are made together or not at all: `kv.atomic().check(…).set(…).commit()`. Nothing is sent before
  * `commit`.
  */
-import type { Compare, TransactionOperation, TransactionResult } from '../gen/operations.ts';
+import type {
+  Compare,
+  RangeCondition,
+  TransactionOperation,
+  TransactionResult,
+} from '../gen/operations.ts';
 import {
   checkCount,
   checkInteger,
+  checkMembers,
   checkName,
   checkOptions,
   describeValue,
@@ -25,6 +31,7 @@ import {
   type SetOptions,
 } from '../model/options.ts';
 import { asKvError } from '../model/partial-writes.ts';
+import { type KeyRange, rangeOf } from '../model/range.ts';
 import { encodeValue, jsonBytesOf } from '../model/value.ts';
 
 /** The options of a put in a transaction. */
@@ -40,6 +47,14 @@ const validateCheck = rule(
   'an entry, or { key, revision: 0 } for a key that does not exist',
   (value) => typeof value === 'object' && value !== null && !Array.isArray(value),
 );
+
+/** What a listing has shown of a range. */
+export interface RangeState {
+  /** The revision of the listing. */
+  readonly revision: number;
+  /** The number of keys in all its pages. */
+  readonly count: number;
+}
 
 /** A lock or a leadership, as a transaction can require it. */
 export interface Held {
@@ -65,7 +80,7 @@ export type Committed =
   | {
       readonly ok: false;
       readonly revision: number;
-      /** Reads which checks have failed: their keys, each with the revision that it had at the commit. */
+      /** Reads which checks of keys have failed, each with the revision that the key had at the commit. */
       failedChecks(options?: CallOptions): Promise<Check[]>;
     };
 
@@ -85,6 +100,7 @@ export interface OperationResult {
 
 /** The API's request: the operations in `success` run if all comparisons in `compare` hold. */
 interface Transaction {
+  readonly if_unchanged?: readonly RangeCondition[];
   readonly compare: readonly Compare[];
   readonly success: readonly TransactionOperation[];
 }
@@ -103,6 +119,7 @@ export class Atomic {
   readonly #namespace: string | undefined;
   readonly #read: ReadKey;
   readonly #comparisons: Compare[] = [];
+  readonly #ranges: RangeCondition[] = [];
   readonly #operations: TransactionOperation[] = [];
 
   constructor(
@@ -130,6 +147,16 @@ export class Atomic {
       checkCount(revision, 'the revision of a check');
       this.#comparisons.push({ key, target: 'mod_revision', number: revision });
     }
+    return this;
+  }
+
+  /** Requires that no key of a range was written, deleted or has expired since it was listed. */
+  checkRange(range: KeyRange, listed: RangeState): this {
+    checkMembers(listed, 'the state of a range', { revision: checkCount, count: checkCount });
+    const { revision, count } = listed;
+    checkCount(revision, 'the revision of a range');
+    checkCount(count, 'the count of a range');
+    this.#ranges.push({ ...rangeOf(range), revision, count });
     return this;
   }
 
@@ -181,7 +208,11 @@ export class Atomic {
 
   async commit(options: CallOptions = {}): Promise<Committed> {
     checkOptions(options, PLAIN_WRITE_RULES);
-    const transaction = { compare: [...this.#comparisons], success: this.#operations };
+    const transaction = {
+      ...(this.#ranges.length > 0 && { if_unchanged: [...this.#ranges] }),
+      compare: [...this.#comparisons],
+      success: this.#operations,
+    };
     const { succeeded, revision = 0, results = [] } = await this.#send(transaction, options);
     if (succeeded !== true)
       return failedCommit(transaction.compare, revision, this.#read, this.#onlyReads);

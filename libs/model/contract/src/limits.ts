@@ -25,7 +25,7 @@ export const Limits = {
    * Maximum number of operations in a transaction's success and failure branches together. The same
    * limit applies separately to comparisons.
    */
-  transactionOperationsMax: 512,
+  transactionOperationsMax: 4_096,
   /** Maximum encoded size of a transaction, which must fit one entry. */
   transactionBytesMax: 352 * KiB,
   /** Maximum total size of the values in one answer: a gRPC client takes messages of 4 MiB by default. */

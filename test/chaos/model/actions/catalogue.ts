@@ -12,6 +12,7 @@ import { burstOfIncrements, burstOfPuts, burstOfWrites } from './bursts.ts';
 import { getMany, getStream, iterate } from './client-reads.ts';
 import { addJob, lead, runOnce, transfers } from './coordination.ts';
 import { chainJobs, moveJob, removeJob } from './job-ids.ts';
+import { checkedRange, revisions } from './folders.ts';
 import { sendMessage, sharedSeries } from './inbox.ts';
 import { foreignLease, lease } from './leases.ts';
 import { feed, history, list, queryIndex } from './listings.ts';
@@ -49,6 +50,7 @@ const OPERATIONS: Readonly<Record<OperationName | 'Watch', Coverage>> = {
   Delete: [remove],
   List: [list],
   History: [history],
+  Revisions: [revisions],
   Namespaces: [namespaces],
   IndexQuery: [queryIndex],
   Traverse: [traverse],
@@ -67,6 +69,7 @@ const OPERATIONS: Readonly<Record<OperationName | 'Watch', Coverage>> = {
   Transaction: [
     transaction,
     guardedTransaction,
+    checkedRange,
     largeTransaction,
     readingTransaction,
     snapshotRead,
@@ -177,6 +180,7 @@ const CLIENT_METHODS: Readonly<Record<keyof KvClient & string, Coverage>> = {
   findPage: [queryIndex],
   countMatches: [queryIndex],
   history: [history],
+  revisions: [revisions],
   usage: [usage],
   aggregate: [aggregate],
   traverse: [traverse],
@@ -212,6 +216,8 @@ export const READING_ACTIONS: ReadonlySet<Action> = new Set([
   list,
   queryIndex,
   history,
+  revisions,
+  checkedRange,
   feed,
   namespaces,
   usage,

@@ -6,6 +6,7 @@ import { burstOfIncrements, burstOfPuts, burstOfWrites } from './bursts.ts';
 import { type Action, actionsOf } from './catalogue.ts';
 import { getMany, getStream, iterate } from './client-reads.ts';
 import { addJob, lead, runOnce, transfers } from './coordination.ts';
+import { checkedRange, revisions } from './folders.ts';
 import { chainJobs, moveJob, removeJob } from './job-ids.ts';
 import { sendMessage, sharedSeries } from './inbox.ts';
 import { foreignLease, lease } from './leases.ts';
@@ -22,7 +23,7 @@ import { update } from './update.ts';
 const ACTIONS_BY_WEIGHT: readonly (readonly [number, readonly Action[]])[] = [
   [12, [list, put, transaction]],
   [8, [get, queryIndex, readingTransaction, transactReads, transactWrites]],
-  [4, [remove, compareAndSwap, batchGet, batchPut, batchDelete, sharedSeries]],
+  [4, [remove, compareAndSwap, batchGet, batchPut, batchDelete, sharedSeries, checkedRange]],
   [3, [iterate, script]],
   [
     2,
@@ -37,7 +38,7 @@ const ACTIONS_BY_WEIGHT: readonly (readonly [number, readonly Action[]])[] = [
       deleteRange,
     ],
   ],
-  [2, [history, feed, usage, aggregate, concurrentReads, burstOfPuts]],
+  [2, [history, revisions, feed, usage, aggregate, concurrentReads, burstOfPuts]],
   [1, [traverse, concurrentWrites, sendMessage, lease, lock, withLock]],
   [1, [addJob, runOnce, transfers, lead, contendedTransactions]],
   [1, [removeJob, moveJob, chainJobs, getMany, getStream, seriesQuery, foreignLease]],

@@ -251,6 +251,18 @@ export const MUTANTS: readonly ProductMutant[] = [
     ],
   },
   {
+    id: 'range-misses-delete',
+    title: 'a condition on a range does not notice that a key is gone',
+    breaks: ['once'],
+    edits: [
+      {
+        file: `${MACHINE}/transactions/range-condition.ts`,
+        find: 'count === condition.count',
+        replace: 'count <= condition.count',
+      },
+    ],
+  },
+  {
     id: 'patch-drops-lease',
     title: 'a patch takes a key off its lease',
     breaks: ['once'],

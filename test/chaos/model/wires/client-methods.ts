@@ -34,6 +34,7 @@ const FIELDS_WITHOUT_OPTION: {
   History: ['consistency', 'cursor'],
   List: ['delimiter', 'every'],
   Patch: ['ttl_seconds'],
+  Revisions: ['consistency', 'cursor'],
   SetTtl: ['conditions'],
   Usage: ['consistency'],
 };
@@ -102,6 +103,14 @@ const CLIENT_METHODS: Methods = {
     }
     return { entries };
   },
+  async Revisions(kv, { prefix = '', limit }, options) {
+    const revisions = [];
+    for await (const { revision, changes } of kv.revisions(prefix, options)) {
+      revisions.push({ revision, changes });
+      if (revisions.length === limit) break;
+    }
+    return { revisions };
+  },
   async Usage(kv, request, options) {
     const { prefix, delimiter = '', limit = 0 } = request;
     return kv.usage(prefix, { ...readOptionsOf(request, options), delimiter, limit });
@@ -140,10 +149,12 @@ const CLIENT_METHODS: Methods = {
 
 async function commit(
   kv: KvClient,
-  { compare = [], success = [] }: RequestOf<'Transaction'>,
+  { if_unchanged: ranges = [], compare = [], success = [] }: RequestOf<'Transaction'>,
   options: CallOptions,
 ): Promise<ReplyOf<'Transaction'>> {
   const atomic = kv.atomic();
+  for (const { revision = 0, count = 0, ...range } of ranges)
+    atomic.checkRange(rangeOf(range), { revision, count });
   for (const { key = '', number = 0 } of compare) atomic.check({ key, revision: number });
   for (const { type, key = '', value = '', by, ...expiry } of success) {
     if (type === 'put') atomic.set(key, JSON.parse(value), expiryOf(expiry));

@@ -38,6 +38,10 @@ export const GRAPHQL_FIELDS: Partial<Record<OperationName, GraphqlField>> = {
     selection: `${PAGE} entries: nodes { removed ${ENTRY} }`,
     reply: page,
   },
+  Revisions: {
+    name: 'revisions',
+    selection: 'revision nextCursor oldest revisions { revision changes { type key } }',
+  },
   Namespaces: {
     name: 'namespaces',
     selection: 'name keys bytes',

@@ -35,6 +35,14 @@ export interface QueryArgs {
     readonly consistency?: 'LINEARIZABLE' | 'LEASE' | 'SESSION' | 'EVENTUAL' | null;
     readonly minRevision?: number | null;
   };
+  readonly revisions: {
+    readonly prefix?: string | null;
+    readonly limit?: number | null;
+    readonly cursor?: string | null;
+    readonly namespace?: string | null;
+    readonly consistency?: 'LINEARIZABLE' | 'LEASE' | 'SESSION' | 'EVENTUAL' | null;
+    readonly minRevision?: number | null;
+  };
   readonly namespaces: {
     readonly consistency?: 'LINEARIZABLE' | 'LEASE' | 'SESSION' | 'EVENTUAL' | null;
     readonly minRevision?: number | null;
@@ -326,7 +334,16 @@ export interface TransactionInput {
   readonly compare?: ReadonlyArray<CompareInput> | null;
   readonly success?: ReadonlyArray<OperationInput> | null;
   readonly failure?: ReadonlyArray<OperationInput> | null;
+  readonly ifUnchanged?: ReadonlyArray<RangeConditionInput> | null;
   readonly idempotencyKey?: string | null;
+}
+
+export interface RangeConditionInput {
+  readonly prefix?: string | null;
+  readonly start?: string | null;
+  readonly end?: string | null;
+  readonly revision: number;
+  readonly count: number;
 }
 
 export interface OperationInput {

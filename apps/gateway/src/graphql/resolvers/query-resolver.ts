@@ -137,6 +137,14 @@ export class QueryResolver {
   }
 
   @Query()
+  revisions(
+    @Args() args: QueryArgs['revisions'],
+    @Context() context: GraphqlContext,
+  ): Promise<ReplyOf<'Revisions'>> {
+    return context.run('Revisions', args);
+  }
+
+  @Query()
   async namespaces(
     @Args() args: QueryArgs['namespaces'],
     @Context() context: GraphqlContext,

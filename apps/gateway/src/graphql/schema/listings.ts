@@ -55,6 +55,17 @@ extend type Query {
     ${CONSISTENCY}
     ${MIN_REVISION}
   ): EntryConnection
+  "Lists the revisions that changed a folder, newest first, each with the keys that it wrote and removed."
+  revisions(
+    ${PREFIX}
+    "The maximum number of revisions in a page, up to 1,000. Default: 100. A page may have fewer, or none, even if more follow."
+    limit: Int
+    "The \`nextCursor\` of the previous page. Default: the first page."
+    cursor: String
+    ${namespaceOf('keys')}
+    ${CONSISTENCY}
+    ${MIN_REVISION}
+  ): RevisionPage
   "Lists the namespaces that contain at least one key."
   namespaces(
     ${CONSISTENCY}
@@ -91,6 +102,43 @@ type EntryConnection {
   the \`history\` query.
   """
   oldest: BigInt
+}
+
+"A page of the revisions that changed a folder."
+type RevisionPage {
+  "The revisions, newest first."
+  revisions: [Revision!]!
+  "The cursor to pass as \`cursor\` to fetch the next page. Null on the last page."
+  nextCursor: String
+  "On the last page, the revision from which history is retained. Changes up to it are no longer known."
+  oldest: BigInt
+  "The store revision at which the data was read."
+  revision: BigInt!
+}
+
+"""
+The changes that one revision made to a folder. To get the values, read a key at this revision and
+at the one before it.
+"""
+type Revision {
+  "The number of the revision."
+  revision: BigInt!
+  "The time of the revision, by the store's clock."
+  time: DateTime!
+  "The first changes: at most 4,096, with at most 256 KiB of keys."
+  changes: [KeyChange!]!
+  "The number of keys of the folder that the revision changed, including those that \`changes\` leaves out."
+  changeCount: BigInt!
+}
+
+"A change of one key."
+type KeyChange {
+  "The type of the change."
+  type: KeyEventType!
+  "The key that was changed."
+  key: String!
+  "The version of the key after a PUT. 1 means that the PUT created the key. 0 after a removal."
+  version: BigInt!
 }
 
 "A separate key space within the store."

@@ -11,7 +11,7 @@ extend type Mutation {
     Otherwise the \`failure\` operations run.
   """
   transaction(
-    "The transaction to run: at most 512 operations, and at most 352 KiB excluding their values."
+    "The transaction to run: at most 4,096 operations, and at most 352 KiB excluding their values."
     input: TransactionInput!
   ): TransactionPayload
 }
@@ -34,7 +34,30 @@ input TransactionInput {
   success: [OperationInput!]
   "The operations to run if any comparison in \`compare\` is false."
   failure: [OperationInput!]
+  """
+  Requires that these ranges are as they were read. With \`operations\`, a changed range fails the
+  transaction with CONDITION_FAILED. Otherwise it counts as a false comparison.
+  """
+  ifUnchanged: [RangeConditionInput!]
   ${IDEMPOTENCY_KEY}
+}
+
+"""
+Holds if no key of a range is newer than \`revision\`, and the range has \`count\` keys. So it fails
+after a write, a delete or an expiry there. Without \`prefix\`, \`start\` and \`end\`, the range is
+the whole namespace.
+"""
+input RangeConditionInput {
+  "Selects only keys with this prefix."
+  prefix: String
+  "Inclusive lower bound of the key range."
+  start: String
+  "Exclusive upper bound of the key range."
+  end: String
+  "The \`revision\` of the listing that has read the range."
+  revision: BigInt!
+  "The number of keys in all pages of that listing."
+  count: BigInt!
 }
 
 "The type of an operation in a transaction."

@@ -10,7 +10,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 export const RELATIONS: Fields = { '=': 'equal', '!=': 'not_equal', '<': 'less', '>': 'greater' };
 const OPERATOR_CHOICES = `one of ${Object.keys(RELATIONS).join(' ')}`;
-const ITEM_LIST_FIELDS = ['operations', 'compare', 'success', 'failure'];
+const ITEM_LIST_FIELDS = ['operations', 'compare', 'if_unchanged', 'success', 'failure'];
 
 export function transactionBody(body: unknown): unknown {
   if (!isObject(body)) return body;

@@ -40,6 +40,7 @@ const TAG_OF: Readonly<Record<TaggedOperationName, keyof typeof CORE_TAGS>> = {
   List: 'Keys',
   DeleteRange: 'Keys',
   History: 'Keys',
+  Revisions: 'Keys',
   Namespaces: 'Keys',
 
   BatchPut: 'Batches',

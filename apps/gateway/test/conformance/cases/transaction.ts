@@ -11,6 +11,12 @@ const guarded = (revision: number): Fields => ({
   success: [put('a', 'written', { lease: 0 })],
 });
 
+const MISMATCH = { reply: 'CONDITION_FAILED', reason: 'mismatch' } as const;
+const ifUnchanged = (revision: number, count: number): Fields => ({
+  if_unchanged: [{ prefix: 'app/', revision, count }],
+  operations: [put('out')],
+});
+
 const LIMIT = 352 * 1_024;
 /**
  * A transaction that compares two values of `bytes` in total. Unlike the values of puts, compared
@@ -196,13 +202,67 @@ export const transaction: OperationCases = {
       },
       { ask: { operations: [{ type: 'GET', key: 'b' }] }, reply: { results: [{ type: 'get' }] } },
     ],
-    'at most 512 operations': [
+    'a range must be as it was read': [
+      { put: 'app/a' },
+      { put: 'app/b' },
+      { put: 'other' },
+      { ask: ifUnchanged(2, 2), reply: { succeeded: true, revision: 4 } },
+      { put: 'app/a' },
+      { ask: ifUnchanged(2, 2), ...MISMATCH, says: /at revision 5, after 2/ },
+      { delete: 'app/b' },
+      { ask: ifUnchanged(5, 2), ...MISMATCH, says: /has 1 keys, not 2/ },
+      { ask: ifUnchanged(99, 1), ...MISMATCH, says: /the store is at 6/ },
       {
-        ask: { operations: many(513) },
-        reply: 'INVALID_ARGUMENT',
-        says: /has 513 operations, the limit is 512/,
+        ask: {
+          ...ifUnchanged(6, 1),
+          operations: [put('out', 'v', { conditions: [{ if_exists: false }] })],
+        },
+        ...MISMATCH,
+        says: /condition of operation 0/,
       },
-      { ask: { operations: many(512) }, reply: { succeeded: true, revision: 1 } },
+      {
+        ask: {
+          if_unchanged: [{ start: 'app/', end: 'b', revision: 4, count: 1 }],
+          success: [put('out')],
+          failure: [{ type: 'DELETE', key: 'out' }],
+        },
+        reply: { revision: 7, results: [{ type: 'delete' }] },
+      },
+      {
+        ask: { ...ifUnchanged(0, 0), if_unchanged: [{ prefix: 'new/', revision: 0, count: 0 }] },
+        reply: { succeeded: true },
+      },
+    ],
+    'a transaction that only checks a range writes nothing': [
+      { put: 'app/a' },
+      { put: 'app/b' },
+      {
+        ask: { ...ifUnchanged(2, 2), operations: gets(1) },
+        reply: { succeeded: true, revision: 2 },
+      },
+      { ask: { if_unchanged: [{ revision: 2, count: 2 }] }, reply: { succeeded: true } },
+      { ask: { ...ifUnchanged(1, 2), operations: gets(1) }, ...MISMATCH },
+      { ask: { ...ifUnchanged(2, 3), operations: gets(1) }, ...MISMATCH },
+    ],
+    'a condition on a range needs its revision and its count': [
+      {
+        ask: { ...ifUnchanged(0, 0), if_unchanged: [{ revision: 0 }] },
+        reply: 'INVALID_ARGUMENT',
+        says: /count/,
+      },
+      {
+        ask: { ...ifUnchanged(0, 0), if_unchanged: [{ count: 0 }] },
+        reply: 'INVALID_ARGUMENT',
+        says: /revision/,
+      },
+    ],
+    'at most 4,096 operations': [
+      {
+        ask: { operations: many(4_097) },
+        reply: 'INVALID_ARGUMENT',
+        says: /has 4097 operations, the limit is 4096/,
+      },
+      { ask: { operations: many(4_096) }, reply: { succeeded: true, revision: 1 } },
     ],
     'at most 352 KiB besides the values of puts, to the byte': [
       { ask: large(LIMIT), reply: 'VALUE_TOO_LARGE', says: /has \d+ bytes.*limit is 360448/ },

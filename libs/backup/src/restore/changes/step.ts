@@ -1,6 +1,11 @@
 /** A step is what a restore changes atomically: one key, or the keys of one transaction. */
 import { Limits } from '@kvstore/contract';
-import { JOINED_BYTES_MAX, type PreviewedChange, tagBytesOf } from '@kvstore/state-machine';
+import {
+  JOINED_BYTES_MAX,
+  type PreviewedChange,
+  SMALL_TRANSACTION_MAX,
+  tagBytesOf,
+} from '@kvstore/state-machine';
 import type { KeyAction } from '../restore-target.ts';
 import type { ComparedKey } from './range-comparison.ts';
 
@@ -50,7 +55,7 @@ export function inlineRoomOf(step: Step): number {
 export function fitsOneTransaction(step: Step): boolean {
   const small = step.filter((change) => writtenBytes(change) <= Limits.inlineBytesMax);
   return (
-    step.length <= Limits.transactionOperationsMax &&
+    step.length <= SMALL_TRANSACTION_MAX &&
     inlineRoomOf(step) >= 0 &&
     valueBytesOf(small) <= JOINED_BYTES_MAX &&
     valueBytesOf(step) <= UPLOADED_BYTES_MAX

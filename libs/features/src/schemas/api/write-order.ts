@@ -109,6 +109,7 @@ function createLatch(): { readonly passed: Promise<void>; readonly pass: () => v
 
 function keysOf(request: WriteRequest): readonly string[] {
   if (request.kind !== 'transaction') return ['key' in request ? decodeKey(request.key) : ANY_KEY];
-  const { compares, success, failure } = request;
+  const { ranges, compares, success, failure } = request;
+  if (ranges !== undefined) return [ANY_KEY];
   return [...compares, ...success, ...failure].map(({ key }) => decodeKey(key));
 }

@@ -46,7 +46,7 @@ import { deletionRefusal } from './refusal.ts';
 import { type RangeFields, rangeOf, type TimeRange } from './time-range.ts';
 
 /** Changing a block takes up to two operations: its delete, and the put of its remainder. */
-const TRANSACTION_CHANGES_MAX = Limits.transactionOperationsMax / 2;
+const TRANSACTION_CHANGES_MAX = 256;
 /** How many bytes of blocks to decode before yielding to other requests. */
 const BYTES_PER_TURN = 64 * 1024;
 const PASSES_MAX = 32;

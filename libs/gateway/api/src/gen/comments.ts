@@ -8,6 +8,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "Delete": "Deletes a key. Succeeds even if the key does not exist, unless `strict` is set.",
     "List": "Lists the keys of a namespace, prefix or range. Keys are returned in byte order, one page at a time. All pages are read at the same revision.",
     "History": "Lists the versions of a key. The newest is first, and deletions and expirations are included.",
+    "Revisions": "Lists the revisions that changed a folder. The newest is first, and each names the keys that it wrote and removed.",
     "Namespaces": "Lists the non-empty namespaces, with their sizes.",
     "IndexAdd": "Adds an index on JSON fields or tags. The build does not block writes. The call returns when the index is ready or has failed, or after half of the timeout. Adding a failed index rebuilds it. Fails with CONDITION_FAILED if an index of this name has different settings.",
     "IndexQuery": "Finds keys by an index. Keys are returned in index order, one page at a time, all at the same revision. Fails with KEY_NOT_FOUND if the index does not exist, and with CONDITION_FAILED if it is not ready.",
@@ -163,6 +164,21 @@ export const declarationTexts = (): DeclarationTexts => ({
     "HistoryResponse.next_cursor": "The cursor to pass as `cursor` to fetch the next page. Unset on the last page.",
     "HistoryResponse.oldest": "The revision from which history is retained. Of the earlier versions, only the one that was current at this revision remains.",
     "HistoryResponse.revision": "The store revision at which the data was read.",
+    "RevisionsRequest.namespace": "The namespace of the keys. Default: \"default\".",
+    "RevisionsRequest.prefix": "Selects only keys with this prefix. Default: all keys of the namespace.",
+    "RevisionsRequest.limit": "The maximum number of revisions in a page, up to 1,000. Default (0): 100. A page may have fewer, or none, even if more follow.",
+    "RevisionsRequest.cursor": "The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page.",
+    "RevisionsRequest.min_revision": "The read waits until the store has reached this revision. Default (0): no wait.",
+    "RevisionsResponse.revisions": "The revisions that changed a selected key, newest first.",
+    "RevisionsResponse.next_cursor": "The cursor to pass as `cursor` to fetch the next page. Unset on the last page.",
+    "RevisionsResponse.oldest": "On the last page, the revision from which history is retained. Changes up to it are no longer known.",
+    "RevisionsResponse.revision": "The store revision at which the data was read.",
+    "Revision": "The changes that one revision made to the selected keys. To get the values, read a key at this revision and at the one before it.",
+    "Revision.time": "The time of the revision, by the store's clock.",
+    "Revision.changes": "The first changes: at most 4,096, with at most 256 KiB of keys.",
+    "Revision.change_count": "The number of selected keys that the revision changed, including those that `changes` leaves out.",
+    "KeyChange.type": "The type of the change: \"put\", \"delete\" or \"expire\".",
+    "KeyChange.version": "The version of the key after a put. 1 means that the put created the key. 0 after a removal.",
     "HistoryStatus": "The history retention policy. History beyond the age limit or the revision limit is discarded, but the last two minutes are always kept.",
     "HistoryStatus.oldest": "The oldest revision that can be read.",
     "HistoryStatus.oldest_at": "The time when the oldest readable revision was written. Unset if no history has been discarded yet.",
@@ -261,7 +277,14 @@ export const declarationTexts = (): DeclarationTexts => ({
     "BatchDeleteResult.reason": "The cause of the error, if its code has several, such as \"work-limit\".",
     "OperationType.GET": "Reads the key, including changes made by earlier operations of the transaction.",
     "OperationType.ADD": "Adds `by` to the key's value, which must be a decimal integer. A key that does not exist counts as 0. The sum is stored as `application/json`.",
-    "TransactionRequest": "A transaction of at most 512 operations. Each value is limited to 16 MiB, and the rest of the request to 352 KiB. A list of operations may write each key at most once.",
+    "TransactionRequest": "A transaction of at most 4,096 operations. Each value is limited to 16 MiB, and the rest of the request to 352 KiB. A list of operations may write each key at most once.",
+    "TransactionRequest.if_unchanged": "Requires that these ranges are as they were read. With `operations`, a changed range fails the transaction with CONDITION_FAILED. Otherwise it counts as a false comparison.",
+    "RangeCondition": "Holds if no key of a range is newer than `revision`, and the range has `count` keys. So it fails after a write, a delete or an expiry there. Without `prefix`, `start` and `end`, the range is the whole namespace.",
+    "RangeCondition.prefix": "Selects only keys with this prefix.",
+    "RangeCondition.start": "Inclusive lower bound of the key range. Can be combined with `prefix`.",
+    "RangeCondition.end": "Exclusive upper bound of the key range. Can be combined with `prefix`.",
+    "RangeCondition.revision": "The `revision` of the listing that has read the range.",
+    "RangeCondition.count": "The number of keys in all pages of that listing.",
     "TransactionOperation.ttl_seconds": "The time to live in seconds, for a PUT or for an ADD that creates the key. Default (0): the key does not expire.",
     "TransactionOperation.conditions": "Preconditions on the key. Allowed only in `operations`, not in `success` or `failure`.",
     "TransactionOperation.lease": "The id of a lease that a PUT attaches the key to. The key expires with the lease. Default (0): no lease.",
@@ -846,6 +869,12 @@ export const declarationTexts = (): DeclarationTexts => ({
     "History": [
       {
         "key": "greeting"
+      }
+    ],
+    "Revisions": [
+      {
+        "prefix": "gr",
+        "limit": 10
       }
     ],
     "Namespaces": [

@@ -305,6 +305,56 @@ export interface HistoryResponse {
   readonly revision: number;
 }
 
+export interface RevisionsRequest {
+  /** The namespace of the keys. Default: "default". */
+  readonly namespace: string;
+  /** Selects only keys with this prefix. Default: all keys of the namespace. */
+  readonly prefix: string;
+  /**
+   * The maximum number of revisions in a page, up to 1,000. Default (0): 100. A page may have fewer, or none, even if
+   * more follow.
+   */
+  readonly limit: number;
+  /** The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page. */
+  readonly cursor: string;
+  readonly consistency: Consistency;
+  /** The read waits until the store has reached this revision. Default (0): no wait. */
+  readonly min_revision: number;
+}
+
+export interface KeyChange {
+  /** The type of the change: "put", "delete" or "expire". */
+  readonly type: string;
+  readonly key: string;
+  /** The version of the key after a put. 1 means that the put created the key. 0 after a removal. */
+  readonly version: number;
+}
+
+/**
+ * The changes that one revision made to the selected keys. To get the values, read a key at this revision and at the
+ * one before it.
+ */
+export interface Revision {
+  readonly revision: number;
+  /** The time of the revision, by the store's clock. */
+  readonly time: number | undefined;
+  /** The first changes: at most 4,096, with at most 256 KiB of keys. */
+  readonly changes: readonly KeyChange[];
+  /** The number of selected keys that the revision changed, including those that `changes` leaves out. */
+  readonly change_count: number;
+}
+
+export interface RevisionsResponse {
+  /** The revisions that changed a selected key, newest first. */
+  readonly revisions: readonly Revision[];
+  /** The cursor to pass as `cursor` to fetch the next page. Unset on the last page. */
+  readonly next_cursor: string | undefined;
+  /** On the last page, the revision from which history is retained. Changes up to it are no longer known. */
+  readonly oldest: number | undefined;
+  /** The store revision at which the data was read. */
+  readonly revision: number;
+}
+
 /**
  * The history retention policy. History beyond the age limit or the revision limit is discarded, but the last two
  * minutes are always kept.
@@ -774,8 +824,25 @@ export interface Compare {
 }
 
 /**
- * A transaction of at most 512 operations. Each value is limited to 16 MiB, and the rest of the request to 352 KiB. A
- * list of operations may write each key at most once.
+ * Holds if no key of a range is newer than `revision`, and the range has `count` keys. So it fails after a write, a
+ * delete or an expiry there. Without `prefix`, `start` and `end`, the range is the whole namespace.
+ */
+export interface RangeCondition {
+  /** Selects only keys with this prefix. */
+  readonly prefix: string;
+  /** Inclusive lower bound of the key range. Can be combined with `prefix`. */
+  readonly start: string;
+  /** Exclusive upper bound of the key range. Can be combined with `prefix`. */
+  readonly end: string;
+  /** The `revision` of the listing that has read the range. */
+  readonly revision: number | undefined;
+  /** The number of keys in all pages of that listing. */
+  readonly count: number | undefined;
+}
+
+/**
+ * A transaction of at most 4,096 operations. Each value is limited to 16 MiB, and the rest of the request to 352 KiB.
+ * A list of operations may write each key at most once.
  */
 export interface TransactionRequest {
   readonly namespace: string;
@@ -784,6 +851,11 @@ export interface TransactionRequest {
   readonly success: readonly TransactionOperation[];
   readonly failure: readonly TransactionOperation[];
   readonly idempotency_key: string;
+  /**
+   * Requires that these ranges are as they were read. With `operations`, a changed range fails the transaction with
+   * CONDITION_FAILED. Otherwise it counts as a false comparison.
+   */
+  readonly if_unchanged: readonly RangeCondition[];
 }
 
 export interface TransactionResult {

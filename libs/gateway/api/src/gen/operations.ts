@@ -189,6 +189,31 @@ const HistoryResponse = message('HistoryResponse', [
   ['oldest', 3, 'uint64', 'one'],
   ['revision', 4, 'uint64', 'one'],
 ]);
+const RevisionsRequest = message('RevisionsRequest', [
+  ['namespace', 1, 'text', 'one'],
+  ['prefix', 2, 'text', 'one'],
+  ['limit', 3, 'uint32', 'one'],
+  ['cursor', 4, 'text', 'one'],
+  ['consistency', 5, Consistency, 'one'],
+  ['min_revision', 6, 'uint64', 'one'],
+]);
+const KeyChange = message('KeyChange', [
+  ['type', 1, 'text', 'one'],
+  ['key', 2, 'text', 'one'],
+  ['version', 3, 'uint64', 'one'],
+]);
+const Revision = message('Revision', [
+  ['revision', 1, 'uint64', 'one'],
+  ['time', 2, 'time', 'optional'],
+  ['changes', 3, KeyChange, 'list'],
+  ['change_count', 4, 'uint64', 'one'],
+]);
+const RevisionsResponse = message('RevisionsResponse', [
+  ['revisions', 1, Revision, 'list'],
+  ['next_cursor', 2, 'text', 'optional'],
+  ['oldest', 3, 'uint64', 'optional'],
+  ['revision', 4, 'uint64', 'one'],
+]);
 const HistoryStatus = message('HistoryStatus', [
   ['oldest', 1, 'uint64', 'one'],
   ['oldest_at', 2, 'time', 'optional'],
@@ -427,6 +452,13 @@ const Compare = message('Compare', [
   ['value', 4, 'bytes', 'optional'],
   ['number', 5, 'uint64', 'optional'],
 ], (): messages.Compare => ({ key: '', target: 'COMPARE_TARGET_UNSPECIFIED', op: 'COMPARE_OP_UNSPECIFIED', value: undefined, number: undefined }));
+const RangeCondition = message('RangeCondition', [
+  ['prefix', 1, 'text', 'one'],
+  ['start', 2, 'text', 'one'],
+  ['end', 3, 'text', 'one'],
+  ['revision', 4, 'uint64', 'optional'],
+  ['count', 5, 'uint64', 'optional'],
+], (): messages.RangeCondition => ({ prefix: '', start: '', end: '', revision: undefined, count: undefined }));
 const TransactionRequest = message('TransactionRequest', [
   ['namespace', 1, 'text', 'one'],
   ['operations', 2, TransactionOperation, 'list'],
@@ -434,7 +466,8 @@ const TransactionRequest = message('TransactionRequest', [
   ['success', 4, TransactionOperation, 'list'],
   ['failure', 5, TransactionOperation, 'list'],
   ['idempotency_key', 6, 'text', 'one'],
-], (): messages.TransactionRequest => ({ namespace: '', operations: [], compare: [], success: [], failure: [], idempotency_key: '' }));
+  ['if_unchanged', 7, RangeCondition, 'list'],
+], (): messages.TransactionRequest => ({ namespace: '', operations: [], compare: [], success: [], failure: [], idempotency_key: '', if_unchanged: [] }));
 const TransactionResult = message('TransactionResult', [
   ['type', 1, 'text', 'one'],
   ['key', 2, 'text', 'one'],
@@ -1677,6 +1710,14 @@ export const operations = {
     request: HistoryRequest,
     reply: HistoryResponse,
   } as Operation<messages.HistoryRequest, messages.HistoryResponse>,
+  /** Lists the revisions that changed a folder. The newest is first, and each names the keys that it wrote and removed. */
+  Revisions: {
+    name: 'Revisions',
+    path: '/kvstore.v1.KVStore/Revisions',
+    routes: [{"method":"GET","path":"/api/v1/revisions","body":"","answer":""}],
+    request: RevisionsRequest,
+    reply: RevisionsResponse,
+  } as Operation<messages.RevisionsRequest, messages.RevisionsResponse>,
   /** Lists the non-empty namespaces, with their sizes. */
   Namespaces: {
     name: 'Namespaces',

@@ -143,12 +143,17 @@ function checkTtlOrLease({ lease, ttlMs }: Content): Failure | undefined {
 }
 
 function checkTransaction(request: Omit<TransactionCommand, 'digest'>): Failure | undefined {
-  const { compares, success, failure: failureOperations } = request;
+  const { ranges = [], compares, success, failure: failureOperations } = request;
   const operations = success.length + failureOperations.length;
+  const comparisons = ranges.length + compares.length;
   const { transactionOperationsMax: max } = Limits;
-  if (Math.max(operations, compares.length) > max) {
-    const what = operations > max ? `${operations} operations` : `${compares.length} comparisons`;
+  if (Math.max(operations, comparisons) > max) {
+    const what = operations > max ? `${operations} operations` : `${comparisons} comparisons`;
     return failure('INVALID_ARGUMENT', `The transaction has ${what}, the limit is ${max}.`);
+  }
+  for (const { key, end } of ranges) {
+    const refusal = checkBound(key) ?? checkBound(end);
+    if (refusal !== undefined) return refusal;
   }
   for (const { key } of compares) {
     const refusal = checkKey(key);

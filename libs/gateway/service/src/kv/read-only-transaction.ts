@@ -24,13 +24,18 @@ import {
   type Compare,
   comparisonHolds,
   type FailedCompare,
+  failureOfRange,
   type OperationResult,
   type Outcome,
+  type RangeCondition,
+  type RangeQuery,
+  type RangeSummary,
   type ReadPoint,
   rejectedAsNotPrimary,
   type WriteRequest,
 } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
+import { QueryRun, rangePages } from '../operations/query-run.ts';
 import { TimeLeft } from '../operations/time-left.ts';
 import { existsAt, readCurrentPoint } from './current-point.ts';
 
@@ -41,6 +46,16 @@ const READ_CONCURRENCY = 16;
 /** An administrator may drop the history of a snapshot while it is read. */
 const SNAPSHOTS_MAX = 3;
 const NO_BYTES = new Uint8Array(0);
+const KEYS_OF_RANGE = {
+  kind: 'range',
+  prefix: NO_BYTES,
+  reverse: false,
+  give: 'keys',
+  delimiter: undefined,
+  limit: 10_000,
+  bytesMax: 64 * 1024,
+  resumeAt: undefined,
+} as const;
 const MISSING = { modRevision: 0 as Revision, version: 0 };
 const HISTORY_DROPPED = failure(
   'UNAVAILABLE',
@@ -83,17 +98,23 @@ async function decide(reads: SnapshotReads, request: Transaction): Promise<Outco
   const at = await reads.currentPoint();
   const lateRefusal = await reads.refusalByRole();
   if (lateRefusal !== undefined) return lateRefusal;
+  const { ranges = [] } = request;
+  const failedRanges: FailedCompare[] = [];
+  for (const [place, range] of ranges.entries()) {
+    const failed = failureOfRange(range, place, await reads.summary(range, at), at.revision);
+    if (failed !== undefined) failedRanges.push(failed);
+  }
   const verdicts = await mapInParts(
     request.compares,
-    async (compare, place): Promise<FailedCompare[]> => {
+    async (compare, index): Promise<FailedCompare[]> => {
       const entry = await reads.entry(compare.key, at);
       const value = await reads.comparedValue(compare, entry, at);
       if (comparisonHolds(compare, entry, () => value)) return [];
       const { modRevision, version } = entry ?? MISSING;
-      return [{ place, modRevision, version }];
+      return [{ place: ranges.length + index, modRevision, version }];
     },
   );
-  const failed = verdicts.flat();
+  const failed = [...failedRanges, ...verdicts.flat()];
   const succeeded = failed.length === 0;
   const gets = succeeded ? request.success : request.failure;
   const results = await mapInParts(gets, async ({ key }): Promise<OperationResult> => {
@@ -146,6 +167,19 @@ class SnapshotReads {
     const request = { namespace, key, atRevision: revision, ...followUpOptions(revision) };
     const found = orThrow(await this.#client.get(request, this.#timeoutMs));
     return found.kind !== 'not-found' && existsAt(found.entry, at) ? found.entry : undefined;
+  }
+
+  /** Only the time limit of the request bounds the keys that it reads. */
+  async summary({ key: from, end: to }: RangeCondition, at: ReadPoint): Promise<RangeSummary> {
+    const run = new QueryRun(this.#client, followUpOptions(at.revision), this.#timeoutMs);
+    const query: RangeQuery = { ...KEYS_OF_RANGE, namespace: this.#namespace, from, to, at };
+    let count = 0;
+    let newest = 0 as Revision;
+    for await (const { entries } of rangePages(run, query)) {
+      count += entries.length;
+      for (const { modRevision } of entries) newest = Math.max(newest, modRevision) as Revision;
+    }
+    return { count, newest };
   }
 
   /** The value, or as many chunks of a large one as it takes to be longer than the operand. */

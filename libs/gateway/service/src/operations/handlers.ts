@@ -6,6 +6,7 @@ import { batchDelete, batchGet, batchPut } from './keys/batch.ts';
 import { deleteRange } from './keys/delete-range.ts';
 import { encryptionHandlers } from './admin/encryption.ts';
 import { history } from './listings/history.ts';
+import { revisions } from './listings/revisions.ts';
 import { init } from './admin/init.ts';
 import { invite } from './admin/invite.ts';
 import { deleteKey, get, put } from './keys/key.ts';
@@ -31,6 +32,7 @@ export const coreHandlers = {
   List: list,
   ListAll: listAll,
   History: history,
+  Revisions: revisions,
   Namespaces: namespaces,
   Status: status,
   Metrics: metrics,

@@ -51,6 +51,7 @@ export const coreTraits: TraitsByOperation = {
   ListAll: { audit: { name: 'List' } },
   LockAcquire: { isLongRunning: true },
   MemberCanStop: { isLongRunning: true },
+  Revisions: { isLongRunning: true },
   WhoAmI: { audit: { isAdministrative: true } },
   BackupList: { hasTicket: (input) => Boolean((input as RequestOf<'BackupList'>).restore_ticket) },
 };

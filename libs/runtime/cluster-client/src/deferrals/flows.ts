@@ -103,7 +103,8 @@ function spansOf(command: WriteRequest): readonly Span[] {
   if (command.kind === 'delete-range')
     return [{ key: command.from, end: command.to ?? EMPTY_BOUND }];
   if (command.kind === 'transaction') {
-    return [...command.compares, ...command.success, ...command.failure];
+    const { ranges = [], compares, success, failure } = command;
+    return [...ranges, ...compares, ...success, ...failure];
   }
   if (command.kind !== 'nested-transaction') return [];
   // Flatten the nested transaction into its comparisons and its operations on keys (`leaves`).

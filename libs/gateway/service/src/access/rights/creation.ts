@@ -90,7 +90,8 @@ function existingKey(creation: Creation, result: WriteResult): Uint8Array | unde
   const { outcome } = result;
   if (creation.kind === 'transaction') {
     const [failed] = outcome.kind === 'transaction' ? outcome.failed : [];
-    return failed && creation.compares[failed.place]?.key;
+    // Conditions on ranges have the first places, and are the caller's own.
+    return failed && creation.compares[failed.place - (creation.ranges?.length ?? 0)]?.key;
   }
   const hasFailed = outcome.kind === 'rejected' && outcome.code === RejectCode.conditionFailed;
   return hasFailed ? creation.key : undefined;

@@ -177,7 +177,7 @@ export function needsOfWrite(
 function needsOfTransaction(
   request: Omit<TransactionCommand, 'digest'> & RequestStep,
 ): readonly Need[] {
-  const { namespace, compares, success, failure } = request;
+  const { namespace, ranges = [], compares, success, failure } = request;
   const isUnconditional = compares.length === 0 && failure.length === 0;
   const missingKeys = new Set(compares.filter(requiresAbsence).map(hexKeyOf));
   const needsOnSuccess = (operation: Operation): readonly Need[] => {
@@ -188,6 +188,8 @@ function needsOfTransaction(
     return [putNeed(namespace, onlyKey(operation.key), orCreate)];
   };
   return [
+    // A condition on a range reveals no more than a listing of its keys.
+    ...ranges.flatMap((range) => needsOfSpan(namespace, range, ['list'])),
     // A comparison reveals something about the key, even when it fails.
     ...compares.map(({ key }) => keyNeed('read', namespace, onlyKey(key))),
     ...success.flatMap(needsOnSuccess),

@@ -3,13 +3,14 @@
  * most 1,000 keys. Each command is one revision. Later commands skip keys that were written after
  * the first command.
  */
-import type { DeleteRangeRequest, ReplyOf } from '@kvstore/api';
+import type { ReplyOf } from '@kvstore/api';
 import type { RequestStep } from '@kvstore/cluster-client';
-import { type Failure, failure, isFailure, refuse } from '@kvstore/contract';
+import { type Failure, failure, isFailure } from '@kvstore/contract';
 import type { DeleteRangeCommand } from '@kvstore/state-machine';
-import { compareBytes, prefixEnd, type Revision } from '@kvstore/std';
+import type { Revision } from '@kvstore/std';
 import { checkIdempotencyKey } from '../../kv/kv-input.ts';
-import { bytesOf, namespaceOf, refuseField } from '../fields.ts';
+import { namespaceOf, refuseField } from '../fields.ts';
+import { boundsOf } from './bounds.ts';
 import { partKey } from './idempotency.ts';
 import type { Handler } from '../operation.ts';
 import { TimeLeft } from '../time-left.ts';
@@ -22,6 +23,8 @@ export const deleteRange: Handler<'DeleteRange'> = async (request, context) => {
     checkIdempotencyKey(request.idempotency_key || undefined) ??
     context.client.refusalOfIdempotencyKey(request.idempotency_key);
   if (refusal !== undefined) return refusal;
+  if (request.prefix === '' && request.start === '' && request.end === '')
+    return refuseField('prefix is empty: specify what to delete with prefix, start or end');
   const { from, to } = boundsOf(request);
   const time = new TimeLeft(timeoutMs);
   const totals = { deleted: 0, revision: 0, steps: 0 };
@@ -55,29 +58,4 @@ function partlyDeleted({ detail }: Failure, totals: ReplyOf<'DeleteRange'>): Fai
   const deleted = totals.deleted ?? 0;
   const message = `${deleted} keys were deleted, but others may remain: repeat the request. ${detail}`;
   return failure('COMMIT_UNKNOWN', message, { extra: { deleted } });
-}
-
-/** Intersects the range of keys that have the prefix with `[start, end)`. */
-function boundsOf({ prefix, start, end }: DeleteRangeRequest): {
-  readonly from: Uint8Array;
-  readonly to: Uint8Array | undefined;
-} {
-  if (prefix === '' && start === '' && end === '') {
-    return refuseField('prefix is empty: specify what to delete with prefix, start or end');
-  }
-  const prefixBytes = bytesOf(prefix);
-  const startBytes = bytesOf(start);
-  const endBytes = end === '' ? undefined : bytesOf(end);
-  const from = compareBytes(prefixBytes, startBytes) < 0 ? startBytes : prefixBytes;
-  const to = earlierEnd(prefixEnd(prefixBytes, prefixBytes.length), endBytes);
-  if (to !== undefined && compareBytes(from, to) >= 0) {
-    refuse('The range is empty: its start must be before its end.');
-  }
-  return { from, to };
-}
-
-/** An undefined end is unbounded. */
-function earlierEnd(a: Uint8Array | undefined, b: Uint8Array | undefined): Uint8Array | undefined {
-  if (a === undefined || b === undefined) return a ?? b;
-  return compareBytes(a, b) < 0 ? a : b;
 }

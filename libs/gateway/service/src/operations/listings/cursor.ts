@@ -8,7 +8,7 @@
  */
 import { hash } from 'node:crypto';
 import { failure, FailureException } from '@kvstore/contract';
-import { DecodeError } from '@kvstore/std';
+import { ByteReader, DecodeError, type Revision } from '@kvstore/std';
 
 const DIGEST_BYTES = 8;
 /** A position holds at most two keys, or one row of an index. */
@@ -50,6 +50,14 @@ export function decodeCursor<Position>(
 export function unpinCursor(cursor: string, listing: ListingIdentity): string {
   const position = decodeCursor(cursor, listing, (bytes) => Uint8Array.from(bytes));
   return encodeCursor(listing, position.fill(0, 0, READ_POINT_BYTES));
+}
+
+/** Reads a position that is only a revision. Throws `DecodeError`. */
+export function readRevisionPosition(bytes: Uint8Array): Revision {
+  const reader = new ByteReader(bytes);
+  const revision = reader.u64() as Revision;
+  reader.end();
+  return revision;
 }
 
 function digestOf(listing: ListingIdentity, position: Uint8Array): Buffer {

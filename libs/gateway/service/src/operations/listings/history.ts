@@ -1,10 +1,15 @@
 /** `History`: the versions of one key, newest first. */
 import type { Draft, Entry, HistoryRequest } from '@kvstore/api';
 import type { HistoryResult } from '@kvstore/state-machine';
-import { ByteReader, ByteWriter, type Revision } from '@kvstore/std';
+import { ByteWriter, type Revision } from '@kvstore/std';
 import { footprint } from '../../answers/footprint.ts';
 import { checkKey } from '../../kv/kv-input.ts';
-import { decodeCursor, encodeCursor, type ListingIdentity } from './cursor.ts';
+import {
+  decodeCursor,
+  encodeCursor,
+  type ListingIdentity,
+  readRevisionPosition,
+} from './cursor.ts';
 import { entryOf } from '../entry.ts';
 import { bytesOf, validatedNamespace, namespaceOf, readOptionsOf } from '../fields.ts';
 import type { Handler } from '../operation.ts';
@@ -24,7 +29,7 @@ export const history: Handler<'History'> = async (request, { client, memory, tim
   const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
   const entries: Draft<Entry>[] = [];
   // The next query reads the versions before this revision. Undefined starts with the newest.
-  let below = cursor === '' ? undefined : decodeCursor(cursor, listing, readPosition);
+  let below = cursor === '' ? undefined : decodeCursor(cursor, listing, readRevisionPosition);
   let oldest: Revision;
   do {
     const { limit, bytesMax } = room;
@@ -61,11 +66,4 @@ type Removal = Extract<HistoryResult['versions'][number], { readonly kind: 'tomb
 
 function removal(key: string, { cause, modRevision, removedAt }: Removal): Draft<Entry> {
   return { key, removed: cause, mod_revision: modRevision, updated_at: removedAt };
-}
-
-function readPosition(bytes: Uint8Array): Revision {
-  const reader = new ByteReader(bytes);
-  const below = reader.u64() as Revision;
-  reader.end();
-  return below;
 }

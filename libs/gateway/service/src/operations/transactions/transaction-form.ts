@@ -21,8 +21,8 @@ export function checkTransactionForm(request: TransactionRequest): void {
   const { operations, compare, success, failure: otherwise } = request;
   const isBranching = compare.length + success.length + otherwise.length > 0;
   const isPlain = operations.length > 0;
-  const hasExactlyOneForm = isPlain !== isBranching;
-  if (!hasExactlyOneForm) {
+  const onlyChecksRanges = !isPlain && request.if_unchanged.length > 0;
+  if (isPlain === isBranching && !onlyChecksRanges) {
     refuse('A transaction must have either operations, or compare with success and failure.');
   }
   checkList(operations, 'operations');

@@ -4,9 +4,10 @@
  * `failure` branch runs, and a comparison that does not hold is no error.
  *
  * Both forms become the same command. In the first, the conditions become its comparisons, and
- * `operations` its `success` branch. In either form, the request fails if an operation is rejected.
+ * `operations` its `success` branch. In either form, `if_unchanged` adds comparisons, and the
+ * request fails if an operation is rejected.
  */
-import type { Compare as CompareMessage, TransactionOperation } from '@kvstore/api';
+import type { Compare as CompareMessage, RangeCondition, TransactionOperation } from '@kvstore/api';
 import { conditionFailed, type Failure, isFailure } from '@kvstore/contract';
 import {
   type Compare,
@@ -18,6 +19,7 @@ import { describeKeyState } from '../../kv/rejection.ts';
 import { bytesOf, contentOf, namespaceOf, refuseField, ttlOf } from '../fields.ts';
 import type { Handler } from '../operation.ts';
 import { TimeLeft } from '../time-left.ts';
+import { describeChangedRange, rangeConditionOf } from './range-conditions.ts';
 import { TransactionAnswer } from './transaction-answer.ts';
 import { checkTransactionForm } from './transaction-form.ts';
 import { executedOperations, needsSeparateRead, readLargeValues } from './transaction-results.ts';
@@ -26,6 +28,7 @@ export const transaction: Handler<'Transaction'> = async (request, context) => {
   const { kv, principal, timeoutMs } = context;
   const timeLeft = new TimeLeft(timeoutMs);
   checkTransactionForm(request);
+  const { if_unchanged: ranges } = request;
   const isBranching = request.operations.length === 0;
   const conditions = conditionsOf(request.operations);
   const onSuccess = isBranching ? request.success : request.operations;
@@ -34,6 +37,7 @@ export const transaction: Handler<'Transaction'> = async (request, context) => {
     namespace: namespaceOf(request),
     principal,
     idempotencyKey: request.idempotency_key || undefined,
+    ranges: ranges.length === 0 ? undefined : ranges.map(rangeConditionOf),
     compares: isBranching ? request.compare.map(compareOf) : conditions.map((each) => each.compare),
     success: onSuccess.map(operationOf),
     failure: request.failure.map(operationOf),
@@ -46,7 +50,7 @@ export const transaction: Handler<'Transaction'> = async (request, context) => {
     return outcome.code === 'CONDITION_FAILED' ? { ...outcome, http: HTTP_CONFLICT } : outcome;
   }
   const { succeeded, revision } = outcome;
-  if (!succeeded && !isBranching) return conflictFailure(outcome, conditions);
+  if (!succeeded && !isBranching) return conflictFailure(outcome, ranges, conditions);
   const executed = executedOperations(succeeded ? onSuccess : request.failure, outcome);
   if (executed.some(needsSeparateRead))
     await readLargeValues(executed, revision, command.namespace, context, timeLeft);
@@ -91,11 +95,13 @@ const CONDITION_TARGETS = [
 /** Builds the failure that lists the violated conditions, with the current state of their keys. */
 function conflictFailure(
   { failed: failedCompares, revision }: TransactionOutcome,
+  ranges: readonly RangeCondition[],
   conditions: readonly Condition[],
 ): Failure {
-  const violations = failedCompares.flatMap(({ place: index, version, modRevision }) => {
-    // Each condition became one comparison, so both have the same index.
-    const condition = conditions[index];
+  const changedRanges = failedCompares.filter(({ place }) => place < ranges.length);
+  const violations = failedCompares.flatMap(({ place, version, modRevision }) => {
+    // Each condition became one comparison, and they follow the ranges.
+    const condition = conditions[place - ranges.length];
     if (condition === undefined) return [];
     const { name, key } = condition;
     const actual = actualOf(name, version, modRevision);
@@ -103,14 +109,25 @@ function conflictFailure(
     return [{ operation: condition.operationIndex, key, condition: name, actual, ...current }];
   });
   const operationIndexes = violations.map(({ operation }) => operation).join(', ');
+  const [changed] = changedRanges;
   const onlyViolation = violations.length === 1 ? violations[0] : undefined;
   const stateSuffix =
     onlyViolation === undefined
       ? ''
       : `: ${describeKeyState(onlyViolation.version, onlyViolation.mod_revision)}`;
-  const detail = `Nothing was changed: a condition of operation ${operationIndexes} does not hold${stateSuffix}.`;
-  return conditionFailed('mismatch', detail, {
-    extra: { failed: violations, revision },
+  const cause =
+    changed === undefined
+      ? `a condition of operation ${operationIndexes} does not hold${stateSuffix}`
+      : `${describeChangedRange(ranges[changed.place] as RangeCondition, changed, revision)}. Read the range again`;
+  const rangeDetails = changed && {
+    failed_ranges: changedRanges.map(({ place, version, modRevision }) => ({
+      range: place,
+      count: version,
+      mod_revision: modRevision,
+    })),
+  };
+  return conditionFailed('mismatch', `Nothing was changed: ${cause}.`, {
+    extra: { failed: violations, ...rangeDetails, revision },
     http: HTTP_CONFLICT,
   });
 }
