@@ -66,7 +66,7 @@ export function overlaps(one: Interval, other: Interval): boolean {
  * Remaps a key so that `<` matches the store's UTF-8 order, in which surrogate pairs come after all
  * other characters.
  */
-function sortable(key: string): string {
+export function sortable(key: string): string {
   return key.replaceAll(/[\ud800-\uffff]/g, (unit) => {
     const code = unit.charCodeAt(0);
     // Move the surrogates (D800 to DFFF) to the top, and shift E000 to FFFF down into the gap.

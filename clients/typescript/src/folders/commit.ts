@@ -1,0 +1,34 @@
+/** Writes a plan in one transaction, on the condition that its folder is as it was read. */
+import type { Atomic } from '../keys/atomic.ts';
+import type { KvClient } from '../kv-client.ts';
+import { KvError } from '../model/errors.ts';
+import { type FolderPlan, tooLargeError } from './plan.ts';
+
+/** Returns the new revision. Throws `KvError`: `CONDITION_FAILED` if the folder has changed. */
+export async function commitPlan(
+  kv: KvClient,
+  { prefix, revision, count, changes }: FolderPlan,
+  options?: Parameters<Atomic['commit']>[0],
+): Promise<number> {
+  const atomic = kv.atomic().checkRange(prefix, { revision, count });
+  for (const { key, before, after } of changes) {
+    if (after === undefined) {
+      atomic.delete(key);
+      continue;
+    }
+    const { bytes, contentType, contentEncoding, tags = before?.tags ?? {}, expiresAt } = after;
+    atomic.set(key, bytes, {
+      contentType,
+      tags,
+      ...(contentEncoding !== undefined && { contentEncoding }),
+      ...(expiresAt && { ttl: Math.max(1, Math.ceil((expiresAt.getTime() - Date.now()) / 1_000)) }),
+    });
+  }
+  const committed = await atomic.commit(options).catch((error: unknown) => {
+    if (!KvError.is(error, 'VALUE_TOO_LARGE')) throw error;
+    throw tooLargeError(error.message.replace(/[.]$/, ''));
+  });
+  if (committed.ok) return committed.revision;
+  const message = `nothing was changed, because ${JSON.stringify(prefix)} has changed since it was read at revision ${revision}: look at the new difference, and try again`;
+  throw new KvError('CONDITION_FAILED', message);
+}

@@ -1,0 +1,8 @@
+/**
+ * Changes a whole folder in one revision: plan the difference, show it, and commit it. The command
+ * line and the console share this. It is not part of the published client.
+ */
+export { commitPlan } from './commit.ts';
+export { type Content, loadContent } from './content.ts';
+export { type FolderChange, type FolderPlan, planFolder, type WantedKey } from './plan.ts';
+export { planCopy, planRevert } from './sources.ts';

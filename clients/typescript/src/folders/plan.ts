@@ -1,0 +1,122 @@
+/**
+ * The difference between a folder of the store and a wanted state. Both are walked in the order of
+ * their keys, so only the difference is held in memory, and that must fit one transaction.
+ */
+import type { KvClient } from '../kv-client.ts';
+import { invalid } from '../model/checks.ts';
+import type { Entry } from '../model/entry.ts';
+import { KvError } from '../model/errors.ts';
+import { sortable } from '../model/range.ts';
+import { type Content, isSameContent, loadContent } from './content.ts';
+import { openListing } from './listing.ts';
+
+/** The limits of a transaction that is sent as JSON. */
+const CHANGES_MAX = 4_096;
+const WRITTEN_BYTES_MAX = 4 * 1024 * 1024;
+
+export interface WantedKey {
+  /** The whole key, which begins with the prefix of the folder. */
+  readonly key: string;
+  /** `leased` leaves the key as it is. */
+  readonly content: Content | 'leased';
+}
+
+export interface FolderChange {
+  readonly key: string;
+  /** Undefined if the key is created. A large value is left out: see `loadContent`. */
+  readonly before: Entry | undefined;
+  /** Undefined if the key is deleted. */
+  readonly after: Content | undefined;
+}
+
+export interface FolderPlan {
+  readonly prefix: string;
+  /** The revision at which the folder was read, and the number of its keys then. */
+  readonly revision: number;
+  readonly count: number;
+  /** In the order of the keys. */
+  readonly changes: readonly FolderChange[];
+  /** The number of keys that are left alone, because they have a lease in either state. */
+  readonly leasedCount: number;
+  /** The number of keys that the wanted state lacks, and that stay for lack of `prunes`. */
+  readonly extraCount: number;
+}
+
+export interface PlanOptions {
+  /** Whether to delete the keys that the wanted state lacks. */
+  readonly prunes: boolean;
+  /** May give a wanted value another form, or refuse it, once the stored entry is known. */
+  readonly adapt?: (wanted: Content, stored: Entry) => Content;
+}
+
+/** An asynchronous `wanted` must be in the order of a listing. Throws `KvError`. */
+export async function planFolder(
+  kv: KvClient,
+  prefix: string,
+  wanted: readonly WantedKey[] | AsyncGenerator<WantedKey, void>,
+  { prunes, adapt }: PlanOptions,
+): Promise<FolderPlan> {
+  const { revision, entries } = await openListing(kv, prefix);
+  const changes: FolderChange[] = [];
+  const counts = { count: 0, leasedCount: 0, extraCount: 0 };
+  let writtenBytes = 0;
+  for await (const [key, before, given] of joined(entries, inKeyOrder(wanted))) {
+    if (before !== undefined) counts.count += 1;
+    const content = given === 'leased' ? undefined : given;
+    const after = before && content && adapt ? adapt(content, before) : content;
+    if (given === 'leased' || before?.lease !== undefined) counts.leasedCount += 1;
+    else if (after === undefined && !prunes) counts.extraCount += 1;
+    else if (!before || !after || !isSameContent(await loadContent(before), after)) {
+      changes.push({ key, before, after });
+      writtenBytes += after?.bytes.length ?? 0;
+      checkChange(key, changes.length, writtenBytes);
+    }
+  }
+  return { prefix, revision, changes, ...counts };
+}
+
+function checkChange(key: string, changeCount: number, writtenBytes: number): void {
+  // A listing replaces invalid bytes by this character, so a write would go to another key.
+  if (key.includes('\uFFFD'))
+    throw invalid(`the key ${JSON.stringify(key)} may not be UTF-8: choose a prefix without it`);
+  if (changeCount > CHANGES_MAX) throw tooLargeError(`it has more than ${CHANGES_MAX} keys`);
+  if (writtenBytes > WRITTEN_BYTES_MAX) throw tooLargeError('it has more than 4 MiB of values');
+}
+
+export function tooLargeError(cause: string): KvError {
+  const message = `the difference is too large for one transaction, so nothing was changed: ${cause}. Take one subfolder at a time`;
+  return new KvError('VALUE_TOO_LARGE', message);
+}
+
+function inKeyOrder(
+  wanted: readonly WantedKey[] | AsyncGenerator<WantedKey, void>,
+): Iterator<WantedKey, void> | AsyncIterator<WantedKey, void> {
+  if (Symbol.asyncIterator in wanted) return wanted;
+  return wanted
+    .map((each) => ({ each, order: sortable(each.key) }))
+    .toSorted((a, b) => (a.order < b.order ? -1 : 1))
+    .map(({ each }) => each)
+    .values();
+}
+
+type Pair = readonly [key: string, Entry | undefined, WantedKey['content'] | undefined];
+
+/** Yields each key of either side once. */
+async function* joined(
+  entries: AsyncIterable<Entry>,
+  wanted: Iterator<WantedKey, void> | AsyncIterator<WantedKey, void>,
+): AsyncGenerator<Pair, void> {
+  let next = await wanted.next();
+  for await (const entry of entries) {
+    const order = sortable(entry.key);
+    for (; !next.done && sortable(next.value.key) < order; next = await wanted.next())
+      yield [next.value.key, undefined, next.value.content];
+    if (next.done || next.value.key !== entry.key) yield [entry.key, entry, undefined];
+    else {
+      yield [entry.key, entry, next.value.content];
+      next = await wanted.next();
+    }
+  }
+  for (; !next.done; next = await wanted.next())
+    yield [next.value.key, undefined, next.value.content];
+}

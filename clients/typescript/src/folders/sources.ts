@@ -1,0 +1,55 @@
+/** Plans whose wanted state is in the store: the folder's own past, or another folder. */
+import type { KvClient } from '../kv-client.ts';
+import { KvError } from '../model/errors.ts';
+import { loadContent } from './content.ts';
+import { openListing, type ReadPoint } from './listing.ts';
+import { type FolderPlan, planFolder, type PlanOptions, type WantedKey } from './plan.ts';
+
+export interface SourcedPlan extends FolderPlan {
+  /** The revision at which the wanted state was read, and the number of its keys. */
+  readonly sourceRevision: number;
+  readonly sourceCount: number;
+}
+
+/** Puts the folder back as it was. Throws `KvError`. */
+export async function planRevert(
+  kv: KvClient,
+  prefix: string,
+  at: ReadPoint,
+): Promise<SourcedPlan> {
+  const plan = await planFrom(kv, { prefix, at }, prefix, { prunes: true });
+  if (plan.count + plan.sourceCount > 0) return plan;
+  const message = `no key begins with ${JSON.stringify(prefix)}, now or at revision ${plan.sourceRevision}: check the prefix and the namespace`;
+  throw new KvError('KEY_NOT_FOUND', message);
+}
+
+/** Makes the folder `prefix` a copy of the folder `from`. Throws `KvError`. */
+export function planCopy(
+  kv: KvClient,
+  from: string,
+  prefix: string,
+  options: PlanOptions,
+): Promise<SourcedPlan> {
+  return planFrom(kv, { prefix: from, at: {} }, prefix, options);
+}
+
+async function planFrom(
+  kv: KvClient,
+  source: { readonly prefix: string; readonly at: ReadPoint },
+  prefix: string,
+  options: PlanOptions,
+): Promise<SourcedPlan> {
+  const { revision, entries } = await openListing(kv, source.prefix, source.at);
+  let sourceCount = 0;
+  async function* wanted(): AsyncGenerator<WantedKey, void> {
+    for await (const entry of entries) {
+      sourceCount += 1;
+      // A key whose time has passed must not come back to life.
+      if (entry.expiresAt !== undefined && entry.expiresAt.getTime() <= Date.now()) continue;
+      const key = prefix + entry.key.slice(source.prefix.length);
+      yield { key, content: entry.lease === undefined ? await loadContent(entry) : 'leased' };
+    }
+  }
+  const plan = await planFolder(kv, prefix, wanted(), options);
+  return { ...plan, sourceRevision: revision, sourceCount };
+}
