@@ -30,6 +30,22 @@ export function testValues({ connect }: Clients): void {
     expect([config.value, config.isStale]).toEqual([expected, false]);
   });
 
+  test('parse builds the value from the entries, and its error makes the state invalid', async () => {
+    const kv = connect();
+    await write(kv, { 'a/db': 'url', 'a/db/x': 1, 'b/y': 2, 'e\u03012/other': 3 });
+    const config = await kv.config(['a', 'b/', 'e\u0301'], {
+      parse: (layers) => layers.map(({ prefix, entries }) => [prefix, entries.length]),
+    });
+    expect(config.value).toEqual([
+      ['a/', 2],
+      ['b/', 1],
+      ['e\u0301/', 0],
+    ]);
+    const parse = () => Promise.reject(new Error('no good'));
+    await expect(kv.config('a', { parse })).rejects.toThrow('is invalid: no good');
+    await expect(kv.config('a', { parse, schema: DB })).rejects.toThrow('cannot be combined');
+  });
+
   test('a key named __proto__ is an ordinary member', async () => {
     const kv = connect();
     await write(kv, { 'a/__proto__/x': 1, 'a/constructor/prototype/x': 1 });

@@ -2,14 +2,13 @@
  * Reads and validates a configuration each time its views change. It handles one state at a time,
  * so a slow schema skips revisions, and queues none.
  */
-import type { StandardSchema } from '../collections/value-schema.ts';
 import { isOutage, OutageBackoff } from '../coordination/outages.ts';
 import { KvError } from '../model/errors.ts';
 import { Backoff, withJitter } from '../runtime/backoff.ts';
 import { sleep } from '../runtime/timer.ts';
 import type { PrefixViews } from './prefix-views.ts';
 import type { ConfigState } from './state.ts';
-import { validate, type Validation } from './validation.ts';
+import { type Parser, validate, type Validation } from './validation.ts';
 
 /** `failed` is a definite error of the store, such as a refused login. An outage has no reading. */
 export type Reading = Validation | { readonly kind: 'failed'; readonly error: unknown };
@@ -21,15 +20,15 @@ export class ConfigFeed {
   /** The error of the last read, if that was an outage. */
   outage: unknown;
   readonly #views: PrefixViews;
-  readonly #schema: StandardSchema | undefined;
+  readonly #parse: Parser;
   readonly #signal: AbortSignal;
   readonly #outageBackoff = new OutageBackoff();
   readonly #failureBackoff = new Backoff(RETRY_AFTER_FAILURE);
   #hasReadSinceOutage = false;
 
-  constructor(views: PrefixViews, schema: StandardSchema | undefined, signal: AbortSignal) {
+  constructor(views: PrefixViews, parse: Parser, signal: AbortSignal) {
     this.#views = views;
-    this.#schema = schema;
+    this.#parse = parse;
     this.#signal = signal;
   }
 
@@ -44,7 +43,7 @@ export class ConfigFeed {
       const changed = this.#views.nextChange();
       try {
         const state = await this.#read();
-        const reading = state && (await validate(state, this.#schema));
+        const reading = state && (await validate(state, this.#parse));
         this.#hasReadSinceOutage = reading !== undefined;
         if (reading !== undefined) yield reading;
         await changed;

@@ -3,10 +3,16 @@ import { checkSchema, type StandardSchema } from '../collections/value-schema.ts
 import { checkFunction, checkName, checkText, invalid, type Rules } from '../model/checks.ts';
 import { checkTimeout, type Duration } from '../model/duration.ts';
 import { checkSignal } from '../model/options.ts';
+import type { Layer } from './state.ts';
 
 export interface ConfigOptions<Value = unknown> {
   /** A Standard Schema for the whole object. Without one, the object has the values as they are stored. */
   readonly schema?: StandardSchema<unknown, Value>;
+  /**
+   * Builds the value from the entries of each prefix, instead of the merged object and its `schema`.
+   * If it throws, the state is invalid.
+   */
+  readonly parse?: (layers: readonly Layer[]) => Value | Promise<Value>;
   /** A file for the last valid state, from which the program starts if the store is down. */
   readonly cacheFile?: string;
   /** How long the start waits for the store. Defaults to the client's timeout. */
@@ -22,6 +28,7 @@ export interface ConfigOptions<Value = unknown> {
 
 export const CONFIG_RULES: Rules = {
   schema: checkSchema,
+  parse: checkFunction,
   cacheFile: checkName,
   timeout: checkTimeout,
   signal: checkSignal,
@@ -33,5 +40,5 @@ export function prefixesOf(given: string | readonly string[]): readonly string[]
   const prefixes = Array.isArray(given) ? Array.from<string>(given) : [given as string];
   if (prefixes.length === 0) throw invalid('a configuration needs at least one prefix');
   for (const prefix of prefixes) checkText(prefix, 'a prefix');
-  return prefixes.map((prefix) => (/[\p{L}\p{N}]$/u.test(prefix) ? `${prefix}/` : prefix));
+  return prefixes.map((prefix) => (/[\p{L}\p{M}\p{N}]$/u.test(prefix) ? `${prefix}/` : prefix));
 }

@@ -5,7 +5,6 @@
  *   invalid, or none in time it starts from the cache file, or fails without a usable one
  *   failed                   it fails, whatever the file has: a refused login is not an outage
  */
-import type { StandardSchema } from '../collections/value-schema.ts';
 import { errorListener } from '../coordination/error-listener.ts';
 import { messageOf } from '../coordination/error-message.ts';
 import type { Host } from '../coordination/host.ts';
@@ -20,10 +19,10 @@ import { type Config, type ConfigParts, LiveConfig } from './config.ts';
 import { ConfigFeed, type Reading } from './feed.ts';
 import { CONFIG_RULES, type ConfigOptions, prefixesOf } from './options.ts';
 import { PrefixViews, type ViewingClient } from './prefix-views.ts';
-import { validate, type ValidState } from './validation.ts';
+import { type Parser, parserOf, validate, type ValidState } from './validation.ts';
 
 interface Start extends ConfigParts {
-  readonly schema: StandardSchema | undefined;
+  readonly parse: Parser;
   readonly timeoutMs: number;
   /** Aborts when the configuration closes. */
   readonly signal: AbortSignal;
@@ -44,7 +43,8 @@ export async function openConfig<Value>(
   options: ConfigOptions<Value> = {},
 ): Promise<Config<Value>> {
   checkOptions(options, CONFIG_RULES);
-  const { schema, cacheFile, onError } = options;
+  const { cacheFile, onError } = options;
+  const parse = parserOf(options);
   const prefixes = prefixesOf(givenPrefixes);
   const cache = cacheFile === undefined ? undefined : new ConfigCache(cacheFile, context, prefixes);
   const report = errorListener(onError, () => `loading the configuration ${prefixes.join(', ')}`);
@@ -55,8 +55,8 @@ export async function openConfig<Value>(
   withAnySignal([...closing, options.signal, stopping.signal], async (signal) => {
     try {
       signal.throwIfAborted();
-      const feed = new ConfigFeed(new PrefixViews(kv, context, prefixes, signal), schema, signal);
-      await run({ feed, cache, report, stop, schema, timeoutMs, signal }, started.resolve);
+      const feed = new ConfigFeed(new PrefixViews(kv, context, prefixes, signal), parse, signal);
+      await run({ feed, cache, report, stop, parse, timeoutMs, signal }, started.resolve);
     } catch (error) {
       stop();
       started.reject(error);
@@ -116,11 +116,11 @@ function beginStale<Value>(start: Start, fallback: Fallback, cause: KvError): Li
   return config;
 }
 
-async function readFallback({ cache, schema }: Start): Promise<Fallback> {
+async function readFallback({ cache, parse }: Start): Promise<Fallback> {
   try {
     const state = await cache?.read();
     if (cache === undefined || state === undefined) return { kind: 'missing' };
-    const validation = await validate(state, schema);
+    const validation = await validate(state, parse);
     if (validation.kind === 'valid') return validation;
     return { kind: 'unusable', error: cache.unusable(validation.error.message, validation.error) };
   } catch (error) {

@@ -1,10 +1,12 @@
 /** Turns the keys of a configuration into the frozen output of its schema, or into an error that names them. */
 import { type Issue, pathOf, type StandardSchema } from '../collections/value-schema.ts';
 import { messageOf } from '../coordination/error-message.ts';
+import { invalid } from '../model/checks.ts';
 import { KvError } from '../model/errors.ts';
 import { isRecord } from '../model/plain-data.ts';
 import { tryParseJson } from '../model/value.ts';
 import { type Member, membersOf, merge } from './merge.ts';
+import type { ConfigOptions } from './options.ts';
 import type { ConfigState } from './state.ts';
 
 export interface ValidState {
@@ -19,14 +21,19 @@ type Layers = readonly (readonly Member[])[];
 /** The members of each layer by their path, with the last layer first. */
 type MemberIndex = readonly ReadonlyMap<string, Member>[];
 
-/** Never rejects: an exception of the schema also makes the state invalid. */
-export async function validate(
-  state: ConfigState,
-  schema: StandardSchema | undefined,
-): Promise<Validation> {
+/** Returns the value of a state, and throws if the state is invalid. */
+export type Parser = NonNullable<ConfigOptions['parse']>;
+
+export function parserOf({ schema, parse }: ConfigOptions): Parser {
+  if (schema === undefined) return parse ?? ((layers) => merge(layers.map(membersOf), new Set()));
+  if (parse === undefined) return (layers) => outputOf(layers.map(membersOf), schema);
+  throw invalid('parse cannot be combined with schema: call the schema in parse');
+}
+
+/** Never rejects: any exception of the parser makes the state invalid. */
+export async function validate(state: ConfigState, parse: Parser): Promise<Validation> {
   try {
-    const layers = state.layers.map(membersOf);
-    const value = schema === undefined ? merge(layers, new Set()) : await outputOf(layers, schema);
+    const value = await parse(state.layers);
     freeze(value);
     return { kind: 'valid', state, value };
   } catch (cause) {
