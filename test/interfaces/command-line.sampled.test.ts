@@ -1,6 +1,7 @@
 /** `kvstore` against a real node, as scripts and people use it. The suites share the node, to keep the run short. */
 import { freePort } from '@kvstore/testing';
 import { testEnv } from './command-line/env.ts';
+import { testEnvWatch } from './command-line/env-watch.ts';
 import { testImportAndExport } from './command-line/import-export.ts';
 import { testKeys } from './command-line/keys.ts';
 import { testLock } from './command-line/lock.ts';
@@ -10,6 +11,7 @@ import { testQueues } from './command-line/queues.ts';
 import { sessionForTests } from './command-line/session.ts';
 import { testUsage } from './command-line/usage.ts';
 import { testWatch } from './command-line/watch.ts';
+import { testWatchBatch } from './command-line/watch-batch.ts';
 
 const session = sessionForTests(await freePort());
 
@@ -18,7 +20,9 @@ describe('usage', () => testUsage(session));
 describe('output', () => testOutput(session));
 describe('import and export', () => testImportAndExport(session));
 describe('watch', () => testWatch(session));
+describe('watch --batch', () => testWatchBatch(session));
 describe('env', () => testEnv(session));
+describe('env --watch', () => testEnvWatch(session));
 describe('a chosen namespace', () => testChosenNamespace(session));
 describe('queue', () => testQueues(session));
 describe('lock', () => testLock(session));

@@ -23,6 +23,23 @@ export function testEnv(session: Session): void {
     expect(run('true')).toMatchObject({ code: 1, notices: expect.stringContaining('DB_URL') });
   });
 
+  test('a later prefix wins, and each prefix needs keys', async () => {
+    await kv
+      .atomic()
+      .set('base/a-b', 'base')
+      .set('base/c', 'base')
+      .set('shop/a/b', 'shop')
+      .commit();
+    const run = (words: string) => kvstore(`env ${words} -- printenv A_B C`);
+    expect(run('base shop')).toMatchObject({ code: 0, out: 'shop\nbase\n', notices: '' });
+    expect(run('shop base shpo --allow-empty').out).toBe('base\nbase\n');
+    expect(run('base shpo')).toMatchObject({
+      code: 1,
+      out: '',
+      notices: expect.stringContaining('no keys below "shpo/"'),
+    });
+  });
+
   test('lock and env name the cause', async () => {
     await Promise.all([kv.put('job', 'data'), kv.put('app/path', '/nowhere')]);
     const waiting = kvstore('lock job --wait 100ms -- true');

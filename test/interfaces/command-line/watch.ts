@@ -32,6 +32,15 @@ export function testWatch(session: Session): void {
     expect(changes()).toEqual([...expected, 'delete tests/0  ', '']);
   });
 
+  test('a program gets a JSON string without its quotes, and other JSON as it is', async () => {
+    await kv.put('typed/a', 'say "hi"', { contentType: 'application/json' });
+    await kv.put('typed/b', ['x']);
+    const program = ['sh', '-c', 'echo "$KVSTORE_VALUE|$(cat)"'];
+    expect(kvstore(['watch', 'typed/', '--current', '--count', '2', '--', ...program]).out).toBe(
+      'say "hi"|say "hi"\n["x"]|["x"]\n',
+    );
+  });
+
   test('--time reads the keys as they were, and starts a watch and the feed there', async () => {
     await kv.put('timed/a', 'old');
     const time = (await kv.get('timed/a'))?.updatedAt?.toISOString() ?? '';

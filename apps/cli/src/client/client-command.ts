@@ -43,6 +43,8 @@ export interface ClientCommand {
   readonly printsTables?: false;
   /** The arguments in `usage` that may be empty. An empty prefix, for example, matches all keys. */
   wordsAllowedEmpty?(given: Arguments): readonly string[];
+  /** True if the command goes on when no server answers, instead of failing at once. */
+  worksOffline?(given: Arguments): boolean;
   run(session: Session, given: Arguments): Promise<void>;
 }
 
@@ -158,5 +160,6 @@ export async function runClientCommand(
   if (given.program.length > 0) warnOfInvalidVariables();
   const security = await securityOf(given);
   const session = new Session(given, security, await webSocketWith(security));
+  if (command.worksOffline?.(given)) return command.run(session, given);
   await Promise.race([command.run(session, given), session.rejectsIfUnreachable]);
 }

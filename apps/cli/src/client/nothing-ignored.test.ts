@@ -136,7 +136,7 @@ test.each(commands)('%s refuses empty, repeated and unknown arguments', async (n
  * cover them.
  */
 const LATER =
-  /^(watch|lock|import|member can-stop) --|--(progress|no-wait)$|^del --strict$|^env --allow-empty$|^backup list --ranges$|^mirror \w+ --(wait|from)$|^index watch --(current|from-revision|time|latest|count|limit|reverse)$/;
+  /^(watch|lock|import|member can-stop) --|--(progress|no-wait)$|^del --strict$|^env --(allow-empty|cache|watch|grace)$|^backup list --ranges$|^mirror \w+ --(wait|from)$|^index watch --(current|from-revision|time|latest|count|limit|reverse)$/;
 /** Combinations in which the first option implies the second. */
 const IMPLIED = /^(put|del) --if-revision 7 --if-exists$/;
 
@@ -196,6 +196,11 @@ test.each([
   ['export --revision 0', '--revision must be at least 1'],
   ['export -o table', '-o table has no effect'],
   ['watch a --current --from 3', '--current cannot be combined with --from'],
+  ['watch a --batch --from 3', '--batch cannot be combined with --from'],
+  ['watch a --batch -o table', '-o table has no effect'],
+  ['env a --grace 1s -- true', '--grace needs --watch'],
+  ['env a b a/ -- true', 'the prefix "a/" is given twice'],
+  ['env a --cache . -- true', '--cache . is not a regular file'],
   ['watch a --count 0', '--count must be at least 1'],
   ["watch '' --key", 'PREFIX is empty'],
   ['lock a --ttl 4s --grace 3s -- true', '--grace 3s is more than half of --ttl 4s'],

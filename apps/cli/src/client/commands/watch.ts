@@ -3,17 +3,21 @@
  *
  * The command that watches an index query shares the options and `createWatchRunner`.
  */
-import type { KeyRange, KvClient, WatchEvent, WatchOptions } from '@kvstore/client';
-import type { Arguments, Options } from '@kvstore/config';
-import { notice } from '../../terminal.ts';
+import type { KeyRange, WatchEvent, WatchOptions } from '@kvstore/client';
+import { type Arguments, type Options, UsageError } from '@kvstore/config';
+import { escapeControls, notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
 import { exitOnSignals } from '../programs/exit-on-signals.ts';
+import { folderOf } from '../programs/folder.ts';
+import { bytesForProgram, toVariableText } from '../programs/program-values.ts';
+import type { ProgramExit, RunOptions } from '../programs/run-program.ts';
 import { startTimeOption } from '../read-point.ts';
 import { CONSISTENCY_OPTION, type Session } from '../session.ts';
-import { decompressedBytes } from '../values.ts';
+import { latestPerKey } from '../watch/latest-per-key.ts';
+import { type PrefixState, prefixStates } from '../watch/prefix-states.ts';
 import { valueForTable } from './keys.ts';
-import { runProgram, toVariableText } from './programs.ts';
+import { runProgram } from './programs.ts';
 
 export const DELIVERY_OPTIONS: Options = {
   latest: { text: 'skips changes that were superseded while the program ran' },
@@ -35,10 +39,15 @@ export const watch: ClientCommand = {
   summary: 'Prints each change of keys, or starts a program for it',
   details: [
     'Changes are delivered once and in order, even after a lost connection or an outage of the store.',
-    'The program runs once for each change, one after the other. It reads the value from its standard input, and has the variables KVSTORE_KEY, KVSTORE_TYPE (put, delete or expire), KVSTORE_REVISION, and KVSTORE_VALUE when the value is text of at most 64 KiB. If the program falls behind, changes are queued and none is skipped. With --latest, only the newest queued change of each key is delivered.',
+    'The program runs once for each change, one after the other. It reads the value from its standard input, and has the variables KVSTORE_KEY, KVSTORE_TYPE (put, delete or expire), KVSTORE_REVISION, and KVSTORE_VALUE when the value is text of at most 64 KiB. A JSON string is given without its quotes. If the program falls behind, changes are queued and none is skipped. With --latest, only the newest queued change of each key is delivered.',
+    'With --batch, the program runs once at the start and once for each revision, so it never sees half of a transaction. It reads all keys as one JSON object, whose names are the keys without PREFIX, and has KVSTORE_REVISION. A PREFIX that ends with a letter or digit is then a folder: app means app/. Without a program, each object is printed as a line.',
   ].join('\n'),
   options: {
     key: { text: 'treats PREFIX as an exact key', excludes: ['limit', 'reverse'] },
+    batch: {
+      text: 'delivers all keys as one JSON object, now and after each revision',
+      excludes: ['key', 'from', 'time'],
+    },
     current: { text: 'first reports the existing keys as changes', excludes: ['from'] },
     from: {
       value: 'REVISION',
@@ -52,6 +61,7 @@ export const watch: ClientCommand = {
   wordsAllowedEmpty: (given) => (given.has('key') ? [] : ['PREFIX']),
   async run(session, given) {
     const [prefix = ''] = given.words;
+    if (given.has('batch')) return watchBatches(session, given, folderOf(prefix));
     // With `--key`, the range holds one key: `end` is exclusive, and the key followed by NUL is the
     // next possible key.
     const range = given.has('key') ? { start: prefix, end: `${prefix}\0` } : { prefix };
@@ -79,12 +89,12 @@ export function createWatchRunner(
   const { program } = given;
   // The 1 is the lowest value that `--count` accepts.
   let remaining = given.number('count', 1) ?? Infinity;
-  const limit = given.number('limit', 1);
-  const window = { ...(limit !== undefined && { limit }), reverse: given.has('reverse') };
+  const window = windowOf(given);
   return async (range, options) => {
     using _signals = program.length > 0 ? exitOnSignals() : undefined;
     const events = kv.watch(range, { ...options, ...window, omitLarge: program.length === 0 });
-    for await (const event of given.has('latest') ? latestPerKey(events) : events) {
+    const delivered = given.has('latest') ? latestPerKey(events, ({ key }) => key, events) : events;
+    for await (const event of delivered) {
       if (program.length === 0) await output.printRows([rowOf(event, output.isJson)], COLUMNS);
       else {
         const wasAskedToStop = await runProgramFor(event, program);
@@ -94,6 +104,38 @@ export function createWatchRunner(
       if (remaining <= 0) break;
     }
   };
+}
+
+/** With `--count`, the exit code is that of the program's last run. */
+async function watchBatches(
+  { kv, output }: Session,
+  given: Arguments,
+  prefix: string,
+): Promise<void> {
+  const { program } = given;
+  if (given.text('output') === 'table')
+    throw new UsageError('-o table has no effect: --batch prints JSON');
+  let remaining = given.number('count', 1) ?? Infinity;
+  const options = { current: true, ...windowOf(given) };
+  // This request makes the command fail early if no server is running.
+  await kv.call('List', { prefix, limit: 1, keys_only: true });
+  using _signals = program.length > 0 ? exitOnSignals() : undefined;
+  const states = prefixStates(kv.watch({ prefix }, options), prefix, given.has('latest'));
+  for await (const state of states) {
+    remaining--;
+    if (program.length === 0) await output.write(`${escapeControls(state.json)}\n`);
+    else {
+      const { exitCode, wasAskedToExit } = await runProgramForState(state, program);
+      if (remaining === 0) process.exitCode = exitCode;
+      if (wasAskedToExit) break;
+    }
+    if (remaining === 0) break;
+  }
+}
+
+function windowOf(given: Arguments): WatchOptions {
+  const limit = given.number('limit', 1);
+  return { ...(limit !== undefined && { limit }), reverse: given.has('reverse') };
 }
 
 const COLUMNS = ['revision', 'type', 'key', 'value'];
@@ -124,7 +166,7 @@ const VARIABLE_BYTES_MAX = 65_536;
  */
 async function runProgramFor(event: WatchEvent, program: readonly string[]): Promise<boolean> {
   const { key, type, revision } = event;
-  const input = event.type === 'put' ? await decompressedBytes(event.entry) : new Uint8Array();
+  const input = event.type === 'put' ? await bytesForProgram(event.entry) : new Uint8Array();
   const text =
     event.type === 'put' && input.length <= VARIABLE_BYTES_MAX ? toVariableText(input) : undefined;
   const env = {
@@ -135,49 +177,26 @@ async function runProgramFor(event: WatchEvent, program: readonly string[]): Pro
     KVSTORE_VALUE: text,
     KVSTORE_LEFT: event.type !== 'put' && event.left ? 'true' : undefined,
   };
-  const { exitCode, wasAskedToExit } = await runProgram(program, { env, input });
-  if (wasAskedToExit) process.exitCode = exitCode;
-  else if (exitCode !== 0) {
-    notice(`${program[0]} exited with ${exitCode} for ${key} at revision ${revision}`);
-  }
-  return wasAskedToExit;
+  const subject = `${key} at revision ${revision}`;
+  return (await runAndReport(program, { env, input }, subject)).wasAskedToExit;
 }
 
-/** Yields events in order. While the consumer is busy, only the newest pending event of each key is kept. */
-async function* latestPerKey(events: ReturnType<KvClient['watch']>): AsyncGenerator<WatchEvent> {
-  const pendingByKey = new Map<string, WatchEvent>();
-  let wake: (() => void) | undefined;
-  let ended: { readonly error?: unknown } | undefined;
-  // Fills `pendingByKey` in the background. The loop below empties it, and then sleeps until `wake` is
-  // called for a new event or for the end of the watch.
-  const collect = async (): Promise<void> => {
-    for await (const event of events) {
-      // Delete first, so that the key moves to the end of the map and the events stay in order.
-      pendingByKey.delete(event.key);
-      pendingByKey.set(event.key, event);
-      wake?.();
-    }
-  };
-  const end = (outcome: { readonly error?: unknown }): void => {
-    ended = outcome;
-    wake?.();
-  };
-  collect().then(
-    () => end({}),
-    (error: unknown) => end({ error }),
-  );
-  try {
-    for (;;) {
-      const [first] = pendingByKey.values();
-      if (first !== undefined) {
-        pendingByKey.delete(first.key);
-        yield first;
-      } else if (ended !== undefined) {
-        if ('error' in ended) throw ended.error;
-        return;
-      } else await new Promise<void>((resolve) => (wake = resolve));
-    }
-  } finally {
-    events.close();
-  }
+function runProgramForState(
+  { revision, json }: PrefixState,
+  program: readonly string[],
+): Promise<ProgramExit> {
+  const env = { KVSTORE_REVISION: String(revision) };
+  return runAndReport(program, { env, input: Buffer.from(`${json}\n`) }, `revision ${revision}`);
+}
+
+/** A failure of the program is reported, and does not end the watch. */
+async function runAndReport(
+  program: readonly string[],
+  options: RunOptions,
+  subject: string,
+): Promise<ProgramExit> {
+  const exit = await runProgram(program, options);
+  if (exit.wasAskedToExit) process.exitCode = exit.exitCode;
+  else if (exit.exitCode !== 0) notice(`${program[0]} exited with ${exit.exitCode} for ${subject}`);
+  return exit;
 }

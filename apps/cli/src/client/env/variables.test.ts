@@ -1,5 +1,5 @@
 import { Entry } from '@kvstore/client';
-import { variablesOf } from './commands/programs.ts';
+import { variablesOf } from './variables.ts';
 
 const entry = (key: string, value = key) => new Entry({ key, value });
 

@@ -1,5 +1,5 @@
 /**
- * A program and all its descendants, so that `kvstore lock` can end them together.
+ * A program and all its descendants, so that `lock` and `env --watch` can end them together.
  *
  * A separate process group would not do: the program would lose the terminal, and a descendant
  * could leave the group. Instead, descendants are found through their chain of parents.

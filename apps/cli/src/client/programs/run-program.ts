@@ -58,16 +58,19 @@ export interface RunOptions {
   /** The program's standard input. Inherited from this process by default. */
   readonly input?: Uint8Array;
   /**
-   * Used by `kvstore lock`, which aborts `lost` when it loses its lock. The program and all its
-   * descendants are then terminated: SIGTERM, then SIGKILL after `graceMs`. Remaining descendants
-   * are also terminated if the program exits after a signal. After a normal exit they keep running.
+   * `kvstore lock` aborts `stop` when it loses its lock, and `env --watch` for a restart. The program
+   * and all its descendants are then terminated: SIGTERM, then SIGKILL after `graceMs`. Remaining
+   * descendants are also terminated if the program exits after a signal. After a normal exit they
+   * keep running.
    */
-  readonly guard?: { readonly lost: AbortSignal; readonly graceMs: number };
+  readonly guard?: { readonly stop: AbortSignal; readonly graceMs: number };
+  /** Called with each signal that this process receives for the program. */
+  readonly onSignal?: (signal: NodeJS.Signals) => void;
 }
 
 export async function runProgram(
   [command = '', ...args]: readonly string[],
-  { env, input, guard }: RunOptions,
+  { env, input, guard, onSignal }: RunOptions,
 ): Promise<ProgramExit> {
   // Tells whether a signal was sent to the whole process group. Undefined without a terminal.
   const groupSignals = await GroupSignals.monitor();
@@ -77,6 +80,7 @@ export async function runProgram(
   let wasAskedToExit = false;
   const forward = async (signal: NodeJS.Signals): Promise<void> => {
     wasAskedToExit ||= TERMINATING.includes(signal);
+    onSignal?.(signal);
     // Record the descendants now, because the signal may end the parents through which they are
     // found.
     tree?.scan();
@@ -115,8 +119,8 @@ export async function runProgram(
         child.stdin?.on('error', () => undefined).end(input);
       },
     );
-    guard?.lost.addEventListener('abort', terminateTree);
-    if (guard?.lost.aborted === true) terminateTree();
+    guard?.stop.addEventListener('abort', terminateTree);
+    if (guard?.stop.aborted === true) terminateTree();
     const [code, signal] = await exited.catch((error: unknown) => {
       throw spawnError(command, error as NodeJS.ErrnoException);
     });
@@ -125,7 +129,7 @@ export async function runProgram(
     await termination;
     return { exitCode, wasAskedToExit };
   } finally {
-    guard?.lost.removeEventListener('abort', terminateTree);
+    guard?.stop.removeEventListener('abort', terminateTree);
     for (const signal of CAUGHT) process.off(signal, listener);
   }
 }
@@ -169,7 +173,10 @@ function pidWhileRunning(child: ChildProcess | undefined): number | undefined {
   return child.exitCode === null && child.signalCode === null ? child.pid : undefined;
 }
 
-function spawnError(command: string, { code, message }: NodeJS.ErrnoException): CommandError {
+export function spawnError(
+  command: string,
+  { code, message }: NodeJS.ErrnoException,
+): CommandError {
   if (code === 'ENOENT') {
     return new CommandError(`there is no program ${command}`, ExitCode.noProgram);
   }
