@@ -23,6 +23,7 @@ import {
   ACTIVE_LEVEL,
   type ActiveAction,
   type ActiveState,
+  AUTHORS_LEVEL,
   type Compare,
   type Condition,
   CREATION_INDEX_LEVEL,
@@ -50,6 +51,7 @@ import {
   type MirrorState,
   NESTED_TRANSACTIONS_LEVEL,
   type NestedOperation,
+  ownPrincipal,
   PATCH_LEVEL,
   RESTORED_METADATA_LEVEL,
   SCHEMAS_LEVEL,
@@ -129,12 +131,14 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-31': { level: 31, hasLives: true },
   'level-32': { level: 32, hasLives: true },
   'level-33': { level: 33, hasLives: true },
+  'level-34': { level: 34, hasLives: true },
 };
 
 /** The levels that have changed what a mirror applies, and the entry from which their logs have a mirror. */
 const MIRRORS_FROM: Readonly<Record<number, number>> = {
   [MIRRORS_LEVEL]: 150,
   [NESTED_TRANSACTIONS_LEVEL]: 240,
+  [AUTHORS_LEVEL]: 200,
 };
 
 function apply(machine: StateMachine, opening: boolean, body: Uint8Array): readonly Uint8Array[] {
@@ -211,8 +215,24 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
   };
   /** Revision of the access rules, if all commands that set them were applied. */
   let access = 0;
+  const attributed = (given: EncodableCommand): EncodableCommand => {
+    if (level < AUTHORS_LEVEL || !('principal' in given)) return given;
+    const principal = pick(
+      given.principal,
+      given.principal,
+      'anonymous',
+      '(ä',
+      ownPrincipal('restore'),
+    );
+    const message = random.below(30) === 0 ? '.'.repeat(pick(1_024, 1_025)) : pick(undefined, 'ü');
+    return { ...given, principal, message };
+  };
   const encodeCommand = (writer: ByteWriter, given: EncodableCommand): void =>
-    encode(writer, given, level < 7 ? undefined : { allowedBy: pick(1_000, 1_000, 1_000, 0) });
+    encode(
+      writer,
+      attributed(given),
+      level < 7 ? undefined : { allowedBy: pick(1_000, 1_000, 1_000, 0) },
+    );
   const changeDefinition = (): EncodableCommand => {
     const limits = { keys: pick(undefined, 2, 8), bytes: pick(undefined, 60, 200) };
     const set = { kind: 'set', body: encodeQuotaLimits(limits) } as const;
@@ -297,9 +317,15 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       expiresAt: pick(undefined, stampMs, stampMs + HOUR_MS),
     };
     const chunked = { content: { ...content, value: new Uint8Array(0) }, bytes: 1, checksum: 7 };
-    const end: MirrorItem = copy
-      ? { kind: 'copied', place: 'p' }
-      : { kind: 'commit', revision: revision(cursor + 2) };
+    const commit: MirrorItem =
+      level >= AUTHORS_LEVEL && random.below(2) === 0
+        ? {
+            kind: 'attributed-commit',
+            revision: revision(cursor + 2),
+            attribution: { author: 'bob', message: pick(undefined, 'ö') },
+          }
+        : { kind: 'commit', revision: revision(cursor + 2) };
+    const end: MirrorItem = copy ? { kind: 'copied', place: 'p' } : commit;
     const items = new ByteWriter();
     for (const item of pick<readonly MirrorItem[]>(
       [{ kind: 'put', ...at, content }],

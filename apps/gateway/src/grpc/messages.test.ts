@@ -49,6 +49,7 @@ test('a PutRequest is read as it was written', async () => {
     ttl_seconds: fc.maxSafeInteger(),
     tags,
     idempotency_key: texts,
+    message: texts,
     lease: numbers,
     conditions,
   });
@@ -63,6 +64,7 @@ test('a PutRequest is read as it was written', async () => {
         content_type: message.content_type,
         ttl_seconds: message.ttl_seconds,
         idempotency_key: message.idempotency_key,
+        message: message.message,
         lease: message.lease,
         conditions: readConditions(message.conditions),
       });
@@ -94,6 +96,7 @@ test('a GetRequest and a DeleteRequest are read as they were written', async () 
     key: texts,
     strict: fc.boolean(),
     idempotency_key: texts,
+    message: texts,
     conditions,
   });
   await fc.assert(

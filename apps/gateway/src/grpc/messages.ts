@@ -35,6 +35,7 @@ export interface PutMessage extends KeyName {
   readonly content_encoding: string;
   readonly lease: number;
   readonly keep_ttl: boolean;
+  readonly message: string;
 }
 
 export interface GetMessage extends KeyName {
@@ -48,6 +49,7 @@ export interface DeleteMessage extends KeyName {
   readonly strict: boolean;
   readonly conditions: Conditions | undefined;
   readonly idempotency_key: string;
+  readonly message: string;
 }
 
 /** The numbers of the enum `Consistency`. */
@@ -90,6 +92,7 @@ export function readPut(bytes: Buffer): PutMessage {
     content_encoding: '',
     lease: 0,
     keep_ttl: false,
+    message: '',
   };
   return readKeyedMessage(bytes, message, readPutField);
 }
@@ -113,6 +116,7 @@ export function readDelete(bytes: Buffer): DeleteMessage {
     strict: false,
     conditions: undefined,
     idempotency_key: '',
+    message: '',
   };
   return readKeyedMessage(bytes, message, readDeleteField);
 }
@@ -177,6 +181,9 @@ function readPutField(
     case 11:
       if (reader.matchOrSkip(VARINT)) message.keep_ttl = reader.bool();
       break;
+    case 12:
+      if (reader.matchOrSkip(BYTES)) message.message = reader.text();
+      break;
     default:
       reader.skip();
   }
@@ -220,6 +227,9 @@ function readDeleteField(
       break;
     case 5:
       if (reader.matchOrSkip(BYTES)) message.idempotency_key = reader.text();
+      break;
+    case 6:
+      if (reader.matchOrSkip(BYTES)) message.message = reader.text();
       break;
     default:
       reader.skip();

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { KvClient } from '@kvstore/client';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
-import { ownerAccessCheck, SinkWorker } from '@kvstore/features/feed/api';
+import { ownerAccessCheck, ownerAuthorsCheck, SinkWorker } from '@kvstore/features/feed/api';
 import { configuredDestinations, Dispatcher } from '@kvstore/features/sinks/worker';
 import { AnswerBudget, eventOf } from '@kvstore/service';
 import { eventually, realClock, realTimers } from '@kvstore/testing';
@@ -94,6 +94,7 @@ beforeAll(async () => {
         clock: realClock,
         timers: { ...realTimers, after },
         show: eventOf,
+        ownerAuthorsCheckOf: (sink) => ownerAuthorsCheck(stores, sink),
         ownerAccessCheckOf: (sink) => ownerAccessCheck(stores, sink),
       }),
   );
@@ -120,6 +121,14 @@ afterAll(async () => {
 
 const keys = (): string[] => [...received.values()].map(({ data }) => data.key);
 const untilReceived = (key: string) => eventually(`${key} arrives`, () => keys().includes(key));
+
+test('an event has the author and message of its revision', async () => {
+  await admin.put('own/attributed', 1, { message: 'why\r\nx-header: 1' });
+  await untilReceived('own/attributed');
+  expect([...received.values()]).toMatchObject([
+    { data: { author: 'admin', message: 'why\r\nx-header: 1' } },
+  ]);
+});
 
 function metric(name: string): number {
   const family = gateway.metrics

@@ -34,6 +34,7 @@ export type Write =
       readonly tags?: Readonly<Record<string, string>>;
       readonly ttlMs?: number;
       readonly lease?: number;
+      readonly by?: { readonly principal: string; readonly message: string };
     }
   /** The first lease of an empty store is `FIRST_LEASE`. */
   | { readonly grantMs: number }
@@ -60,6 +61,13 @@ export const FIRST_LEASE = 24_254_239_446_785;
 /** A value so large that only a single-key read returns it. */
 export const LARGE = 'x'.repeat(400_000);
 export const LARGE_CHECKSUM = `crc32c:${crc32c(Buffer.from(LARGE)).toString(16).padStart(8, '0')}`;
+
+/** The case of an operation that writes keys, with an otherwise valid request. */
+export function longMessageCase(request: Fields): OperationCases['cases'] {
+  const ask = { ...request, message: 'ü'.repeat(513) };
+  const says = /has 1026 bytes, and the limit is 1024\. Shorten/;
+  return { 'a message above 1 KiB is refused': [{ ask, reply: 'INVALID_ARGUMENT', says }] };
+}
 
 export interface Ask {
   /** May depend on the previous reply, or on the `detail` of the previous error. */

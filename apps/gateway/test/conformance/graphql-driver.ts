@@ -80,7 +80,7 @@ const questions: Readonly<Record<string, (request: Fields) => Question | undefin
     ) {
       history(
         key: $key, first: $first, after: $after, namespace: $namespace, consistency: $consistency, minRevision: $minRevision
-      ) { revision oldest pageInfo { hasNextPage endCursor } nodes { removed ${ENTRY} } }
+      ) { revision oldest pageInfo { hasNextPage endCursor } nodes { removed author message ${ENTRY} } }
     }`,
     variables: { ...camelCase(rest), first: limit, after: cursor },
     reply: ({ history }) => {
@@ -95,7 +95,7 @@ const questions: Readonly<Record<string, (request: Fields) => Question | undefin
     },
   }),
   Revisions: (request) => {
-    const fields = 'revision time changeCount changes { type key version }';
+    const fields = 'revision time author message changeCount changes { type key version }';
     const question = query(
       'revisions',
       `revision oldest nextCursor revisions { ${fields} }`,

@@ -106,6 +106,7 @@ async function write(gateway: GatewayHarness, step: Write): Promise<void> {
       ttlMs,
       ...(lease !== undefined && { lease }),
       ...common,
+      ...step.by,
     },
     1_000,
   );

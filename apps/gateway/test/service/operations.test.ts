@@ -18,6 +18,7 @@ const putRequest: RequestOf<'Put'> = {
   content_encoding: '',
   lease: 0,
   keep_ttl: false,
+  message: '',
 };
 
 function start() {

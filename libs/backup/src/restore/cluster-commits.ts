@@ -4,6 +4,7 @@ import { assert, revision } from '@kvstore/std';
 import type { LiveKey } from '../scratch/live-keys.ts';
 import {
   type ClusterCalls,
+  KEY_WRITE_ORIGIN,
   RESTORE_ORIGIN,
   TIMEOUT_MS,
   uploadValue,
@@ -20,7 +21,7 @@ export async function commitKey(
   { namespace, keepsCreation }: Commit,
   { key, revision: expected, restored }: KeyWrite,
 ): Promise<boolean> {
-  const target = { ...RESTORE_ORIGIN, namespace, key, conditions: conditionsOf(expected) };
+  const target = { ...KEY_WRITE_ORIGIN, namespace, key, conditions: conditionsOf(expected) };
   if (restored === undefined)
     return (await writeIf(client, { kind: 'delete', ...target }, 'deleted')) !== undefined;
   const { value, bytes } = restored;
@@ -78,7 +79,7 @@ export async function commitTransaction(
   const compares = writes.map(({ key, revision: operand }): Compare => {
     return { key, target: 'mod-revision', relation: 'equal', operand };
   });
-  const request = { ...RESTORE_ORIGIN, namespace, compares, success, failure: [] };
+  const request = { ...KEY_WRITE_ORIGIN, namespace, compares, success, failure: [] };
   return (await write(client, { kind: 'transaction', ...request }, 'transaction')).succeeded;
 }
 

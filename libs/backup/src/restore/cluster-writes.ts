@@ -17,6 +17,7 @@ import {
   type DefinitionKinds,
   type Outcome,
   type Query,
+  ownPrincipal,
   RejectCode,
   type ResultOf,
   type UploadReference,
@@ -35,7 +36,6 @@ export type ClusterCalls = Pick<
 type OutcomeKind = Outcome['kind'];
 type OutcomeOfKind<Kind extends OutcomeKind> = Extract<Outcome, { kind: Kind }>;
 
-/** The principal that key histories show for these writes. */
 const PRINCIPAL = 'restore';
 export const TIMEOUT_MS = 10_000;
 const CHUNK_CONCURRENCY = 4;
@@ -55,6 +55,8 @@ const REMEDIES: Partial<Record<RejectCode, string>> = {
 };
 
 export const RESTORE_ORIGIN = { principal: PRINCIPAL, idempotencyKey: undefined } as const;
+/** For the writes of keys. A user may be named `restore`, so their author is `(restore)`. */
+export const KEY_WRITE_ORIGIN = { ...RESTORE_ORIGIN, principal: ownPrincipal('restore') } as const;
 
 export async function write<Kind extends OutcomeKind>(
   client: ClusterCalls,

@@ -28,10 +28,19 @@ import type {
 import { writtenReply } from './operations/keys/written.ts';
 import { isChunked } from './values/value-parts.ts';
 
-export function putInputOf(message: KeyWriteFields & ContentFields, principal: string): PutRequest {
-  const { namespace, key, conditions, idempotencyKey } = keyWriteOf(message, principal);
-  const content = contentOf(message);
-  return { kind: 'put', namespace, key, conditions, principal, idempotencyKey, ...content };
+export function putInputOf(request: KeyWriteFields & ContentFields, principal: string): PutRequest {
+  const { namespace, key, conditions, idempotencyKey, message } = keyWriteOf(request, principal);
+  const content = contentOf(request);
+  return {
+    kind: 'put',
+    namespace,
+    key,
+    conditions,
+    principal,
+    idempotencyKey,
+    message,
+    ...content,
+  };
 }
 
 type GetFields = Pick<KeyWriteFields, 'namespace' | 'key'> & {

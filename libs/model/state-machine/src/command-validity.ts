@@ -6,6 +6,7 @@
  * Each `invalid…` function returns the violated rule as text, or undefined if its input is valid.
  */
 import { isCount } from '@kvstore/std';
+import { MESSAGE_BYTES_MAX } from './authors/attribution.ts';
 import type { Content } from './commands/content.ts';
 import type { RegisterSessionCommand } from './commands/session.ts';
 import type { Tag, Write } from './commands/write.ts';
@@ -34,6 +35,8 @@ const HYPHEN = 0x2d;
  */
 export function invalidWrite(command: Write): string | undefined {
   if (!isNamespace(command.namespace)) return 'namespace must match [a-z0-9][a-z0-9._-]{0,62}';
+  if (command.message !== undefined && exceedsBytes(command.message, MESSAGE_BYTES_MAX))
+    return 'a message has at most 1024 bytes';
   if (command.idempotencyKey === undefined) return undefined;
   if (utf8Length(command.idempotencyKey) > IDEMPOTENCY_KEY_BYTES_MAX) {
     return 'an idempotency key has at most 255 bytes';

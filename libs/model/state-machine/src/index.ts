@@ -5,6 +5,15 @@
  *
  * Start at `StateMachine.apply`; see also DESIGN.md.
  */
+export {
+  ANONYMOUS_PRINCIPAL,
+  type Attribution,
+  GUEST_PRINCIPAL,
+  MESSAGE_BYTES_MAX,
+  ownAttribution,
+  ownPrincipal,
+} from './authors/attribution.ts';
+export type { Attributions } from './authors/attributions.ts';
 export { ACCESS_DOCUMENT_BYTES_MAX, type StoredRules } from './access-rules.ts';
 export type { ApplyFeature } from './features/apply-feature.ts';
 export { encodeBareRecord } from './records/bare-record.ts';
@@ -66,6 +75,7 @@ export {
   type FoundDefinition,
 } from './features/definition-table.ts';
 export {
+  AUTHORS_LEVEL,
   FEATURE_LEVEL,
   FeatureLevelError,
   LEASE_IMPORT_LEVEL,

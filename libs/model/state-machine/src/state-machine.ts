@@ -470,8 +470,10 @@ export class StateMachine {
         encodeOutcome(writer, this.#rejectedAsInvalid(command.reason));
         return;
       default:
-        if (this.#mustDefer(command)) this.#defer();
-        else this.#applyWriteOnce(command);
+        if (this.#mustDefer(command)) return this.#defer();
+        this.#keyspace.attributor.beginCommand(command.principal, command.message);
+        this.#applyWriteOnce(command);
+        this.#keyspace.attributor.endCommand();
     }
   }
 

@@ -2,6 +2,7 @@
  * Checks a store for contradictions between data that is stored twice: indexes, counters, windows.
  */
 import { assert, equalBytes, type Revision } from '@kvstore/std';
+import { identityOfChange } from './authors/change-value.ts';
 import { decodeReleasedEntry } from './uploads/ended-chunks.ts';
 import { readU32, readU64 } from './records/fixed-fields.ts';
 import { decodeLease } from './leases/lease-table.ts';
@@ -158,12 +159,14 @@ function changesOf(
 ): ReadonlySet<string> {
   const changes = new Set<string>();
   let last = { at: 0, n: 0 };
-  for (const { key, value } of pairs.filter((pair) => pair.key[0] === 2)) {
+  for (const { key, value: stored } of pairs.filter((pair) => pair.key[0] === 2)) {
+    const value = identityOfChange(stored);
     const at = readU64(key, 1);
     const n = at === last.at ? last.n + 1 : 0;
     const isAhead = at > last.at + 1 && at <= watermark + 1;
     last = { at: n > 0 || isAhead ? at : last.at + 1, n };
     assert(equalBytes(key, changeKey(last.at as Revision, n)), 'a revision or a change is missing');
+    assert(n === 0 || value === stored, 'an attribution is stored twice in one revision');
     assert(!changes.has(`${last.at} ${hex(value)}`), 'a key is changed twice in one revision');
     changes.add(`${last.at} ${hex(value)}`);
   }

@@ -246,6 +246,7 @@ export interface PutInput {
   readonly lease?: number | null;
   readonly conditions?: ConditionsInput | null;
   readonly idempotencyKey?: string | null;
+  readonly message?: string | null;
 }
 
 export interface DeleteInput {
@@ -254,6 +255,7 @@ export interface DeleteInput {
   readonly strict?: boolean | null;
   readonly conditions?: ConditionsInput | null;
   readonly idempotencyKey?: string | null;
+  readonly message?: string | null;
 }
 
 export interface PatchInput {
@@ -263,6 +265,7 @@ export interface PatchInput {
   readonly ttlSeconds?: number | null;
   readonly conditions?: ConditionsInput | null;
   readonly idempotencyKey?: string | null;
+  readonly message?: string | null;
 }
 
 export interface SeriesAppendInput {
@@ -290,6 +293,7 @@ export interface BatchPutInput {
   readonly namespace?: string | null;
   readonly entries: ReadonlyArray<BatchEntryInput>;
   readonly idempotencyKey?: string | null;
+  readonly message?: string | null;
 }
 
 export interface BatchEntryInput {
@@ -310,6 +314,7 @@ export interface BatchDeleteInput {
   readonly namespace?: string | null;
   readonly keys: ReadonlyArray<string>;
   readonly idempotencyKey?: string | null;
+  readonly message?: string | null;
 }
 
 export interface DeleteRangeInput {
@@ -318,6 +323,7 @@ export interface DeleteRangeInput {
   readonly start?: string | null;
   readonly end?: string | null;
   readonly idempotencyKey?: string | null;
+  readonly message?: string | null;
 }
 
 export interface SetTtlInput {
@@ -326,6 +332,7 @@ export interface SetTtlInput {
   readonly ttlSeconds: number;
   readonly conditions?: ConditionsInput | null;
   readonly idempotencyKey?: string | null;
+  readonly message?: string | null;
 }
 
 export interface TransactionInput {
@@ -336,6 +343,7 @@ export interface TransactionInput {
   readonly failure?: ReadonlyArray<OperationInput> | null;
   readonly ifUnchanged?: ReadonlyArray<RangeConditionInput> | null;
   readonly idempotencyKey?: string | null;
+  readonly message?: string | null;
 }
 
 export interface RangeConditionInput {

@@ -3,6 +3,7 @@ import {
   CONDITIONS,
   CONSISTENCY,
   IDEMPOTENCY_KEY,
+  MESSAGE,
   KEY_BOUNDS,
   MIN_REVISION,
   VALUE_AND_METADATA,
@@ -57,6 +58,7 @@ input BatchPutInput {
   "The entries to write, 1 to 1,000. They are written concurrently."
   entries: [BatchEntryInput!]!
   ${IDEMPOTENCY_KEY}
+  ${MESSAGE}
 }
 
 "One key to write in a batch, with its value and metadata."
@@ -122,6 +124,7 @@ input BatchDeleteInput {
   "The keys to delete, 1 to 1,000. They are deleted concurrently."
   keys: [String!]!
   ${IDEMPOTENCY_KEY}
+  ${MESSAGE}
 }
 
 "The result of \`batchDelete\`."
@@ -154,6 +157,7 @@ input DeleteRangeInput {
   prefix: String
   ${KEY_BOUNDS}
   ${IDEMPOTENCY_KEY}
+  ${MESSAGE}
 }
 
 "The result of \`deleteRange\`."
@@ -175,5 +179,6 @@ input SetTtlInput {
   ttlSeconds: BigInt!
   ${CONDITIONS}
   ${IDEMPOTENCY_KEY}
+  ${MESSAGE}
 }
 `;

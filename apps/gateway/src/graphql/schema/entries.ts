@@ -4,6 +4,7 @@ import {
   CONDITIONS,
   CONSISTENCY,
   IDEMPOTENCY_KEY,
+  MESSAGE,
   MIN_REVISION,
   REVISION_OR_TIME,
   VALUE_AND_METADATA,
@@ -111,6 +112,14 @@ type Entry implements Node {
   lease: BigInt
   "The reason why the key was removed in this revision. Set only on removals in \`history\`."
   removed: Removal
+  """
+  The caller that wrote this version, or the store's own work in parentheses, such as \`(expiry)\`
+  or \`(restore)\`. Set only in \`history\`. Null without a login, for a compacted revision, and if
+  the reader may not see it.
+  """
+  author: String
+  "The message of the write, if it had one. Set only in \`history\`, for a reader who may see \`author\`."
+  message: String
 }
 
 "The reason why a key was removed."
@@ -154,6 +163,7 @@ input PutInput {
   ${VALUE_AND_METADATA}
   ${CONDITIONS}
   ${IDEMPOTENCY_KEY}
+  ${MESSAGE}
 }
 
 "The result of a write: the new metadata of the key."
@@ -190,6 +200,7 @@ input DeleteInput {
   strict: Boolean
   ${CONDITIONS}
   ${IDEMPOTENCY_KEY}
+  ${MESSAGE}
 }
 
 "The result of \`delete\`."

@@ -1,5 +1,5 @@
 /** Values as JSON: merge patches, and the field `json` of every type that has `text`. */
-import { CONDITIONS, IDEMPOTENCY_KEY, namespaceOf } from './shared-arguments.ts';
+import { CONDITIONS, IDEMPOTENCY_KEY, MESSAGE, namespaceOf } from './shared-arguments.ts';
 
 export const JSON_VALUES = `
 scalar JSON
@@ -29,6 +29,7 @@ input PatchInput {
   ttlSeconds: BigInt
   ${CONDITIONS}
   ${IDEMPOTENCY_KEY}
+  ${MESSAGE}
 }
 `;
 

@@ -129,6 +129,13 @@ type Revision {
   changes: [KeyChange!]!
   "The number of keys of the folder that the revision changed, including those that \`changes\` leaves out."
   changeCount: BigInt!
+  """
+  The caller that made the revision, or the store's own work in parentheses, such as \`(expiry)\` or
+  \`(restore)\`. Null without a login, and if the reader may not see it.
+  """
+  author: String
+  "The message of the write, if it had one, and if the reader may see \`author\`."
+  message: String
 }
 
 "A change of one key."

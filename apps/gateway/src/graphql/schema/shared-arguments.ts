@@ -97,3 +97,7 @@ export const CONDITIONS = `
 export const IDEMPOTENCY_KEY = `
   "A unique token that makes retries safe: the same request with the same token is applied only once within 24 hours."
   idempotencyKey: String`;
+
+export const MESSAGE = `
+  "The reason for the write, at most 1,024 bytes. It is stored with the revision, and shown in history. Default: none."
+  message: String`;

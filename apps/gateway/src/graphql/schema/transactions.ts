@@ -1,5 +1,5 @@
 /** Transactions: changes to several keys in one revision. */
-import { IDEMPOTENCY_KEY, namespaceOf } from './shared-arguments.ts';
+import { IDEMPOTENCY_KEY, MESSAGE, namespaceOf } from './shared-arguments.ts';
 
 export const TRANSACTIONS = `
 extend type Mutation {
@@ -40,6 +40,7 @@ input TransactionInput {
   """
   ifUnchanged: [RangeConditionInput!]
   ${IDEMPOTENCY_KEY}
+  ${MESSAGE}
 }
 
 """

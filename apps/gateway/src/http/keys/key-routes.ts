@@ -69,6 +69,7 @@ export const PUT_PARAMETERS: ParameterTable = {
   tag: 'repeated',
   if_version: 'single',
   lease: 'single',
+  message: 'single',
   timeout: 'single',
 };
 export const GET_PARAMETERS: ParameterTable = {
@@ -84,6 +85,7 @@ export const DELETE_PARAMETERS: ParameterTable = {
   namespace: 'single',
   strict: 'single',
   if_version: 'single',
+  message: 'single',
   timeout: 'single',
 };
 
@@ -183,6 +185,7 @@ function putAttributesOf(
     conditions: parseWriteConditions(headers, integerOf(query, 'if_version')),
     principal,
     idempotencyKey: headers.field('idempotency-key'),
+    message: query.get('message') || undefined,
     contentType: headers.field('content-type') ?? DEFAULT_CONTENT_TYPE,
     tags: tagsOf(query),
     ttlMs: query.get('ttl') === 'keep' ? ('keep' as const) : durationOf(query, 'ttl'),
@@ -321,6 +324,7 @@ function decodeDelete(exchange: KeyExchange, principal: string): DeleteInput {
     conditions: parseWriteConditions(exchange, integerOf(query, 'if_version')),
     principal,
     idempotencyKey: exchange.field('idempotency-key'),
+    message: query.get('message') || undefined,
   };
   return { command, strict };
 }

@@ -1,4 +1,5 @@
 import {
+  longMessageCase,
   type Fields,
   FIRST_LEASE,
   LARGE,
@@ -125,6 +126,7 @@ export const batchPut: OperationCases = {
       { ask: { entries: [] }, reply: 'INVALID_ARGUMENT' },
       { ask: { entries: [empty('a')], namespace: 'A' }, reply: 'INVALID_ARGUMENT' },
     ],
+    ...longMessageCase({ entries: [{ key: 'a', value: '1' }] }),
   },
 };
 
@@ -216,5 +218,6 @@ export const batchDelete: OperationCases = {
       { ask: { keys: ['a'], namespace: 'A' }, reply: 'INVALID_ARGUMENT' },
       { ask: { keys: many(1_000, (i) => `k${i}`) }, reply: { revision: 2 } },
     ],
+    ...longMessageCase({ keys: ['a'] }),
   },
 };

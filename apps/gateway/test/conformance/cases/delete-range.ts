@@ -1,4 +1,4 @@
-import type { OperationCases, Step } from '../case.ts';
+import { longMessageCase, type OperationCases, type Step } from '../case.ts';
 
 const puts = (...names: readonly string[]): Step[] => names.map((put) => ({ put, value: put }));
 
@@ -42,5 +42,6 @@ export const deleteRange: OperationCases = {
       })),
       { ask: { prefix: 'a' }, reply: { deleted: 1 } },
     ],
+    ...longMessageCase({ prefix: 'a' }),
   },
 };

@@ -27,6 +27,14 @@ export const history: OperationCases = {
       },
       { ask: { key: 'a/é ', namespace: 'none' }, reply: { revision: 5 } },
     ],
+    'a version has the author and message of its revision': [
+      { put: 'a', ttlMs: 1_000, by: { principal: 'ädä', message: 'why\n"not"' } },
+      { passMs: 1_001 },
+      {
+        ask: { key: 'a' },
+        reply: { entries: [{ author: '(expiry)' }, { author: 'ädä', message: 'why\n"not"' }] },
+      },
+    ],
     'a large value is left out, and has its size': [
       { put: 'a', value: 'small' },
       { put: 'a', value: LARGE },

@@ -1,4 +1,4 @@
-import { LARGE, type OperationCases } from '../case.ts';
+import { longMessageCase, LARGE, type OperationCases } from '../case.ts';
 
 const once = { key: 'a', patch: '{"n":1}', idempotency_key: 'once' };
 
@@ -45,5 +45,6 @@ export const patch: OperationCases = {
       { ask: { key: 'a', patch: '{"m":1}' }, reply: 'QUOTA_EXCEEDED' },
       { ask: { key: 'a', patch: '{"m":1,"n":null}' }, reply: { version: 2 } },
     ],
+    ...longMessageCase({ key: 'a', patch: '{}' }),
   },
 };

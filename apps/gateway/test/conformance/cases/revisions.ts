@@ -11,6 +11,10 @@ export const revisions: OperationCases = {
   method: 'Revisions',
   route: 'GET /api/v1/revisions',
   cases: {
+    'a revision has its author and message': [
+      { put: 'a', by: { principal: 'ada', message: 'why' } },
+      { ask: {}, reply: { revisions: [{ author: 'ada', message: 'why' }] } },
+    ],
     'the revisions of a prefix come with the newest first, including removals': [
       { put: 'a/é' },
       { put: 'b' },

@@ -1,4 +1,4 @@
-import type { OperationCases } from '../case.ts';
+import { longMessageCase, type OperationCases } from '../case.ts';
 
 export const setTtl: OperationCases = {
   method: 'SetTtl',
@@ -30,5 +30,6 @@ export const setTtl: OperationCases = {
       { ask: { key: 'a', ttl_seconds: 5, namespace: 'A' }, reply: 'INVALID_ARGUMENT' },
       { ask: { key: 'x', ttl_seconds: 5 }, reply: 'KEY_NOT_FOUND' },
     ],
+    ...longMessageCase({ key: 'a', ttl_seconds: 1 }),
   },
 };

@@ -1,4 +1,4 @@
-import { type Fields, FIRST_LEASE, LARGE, type OperationCases } from '../case.ts';
+import { longMessageCase, type Fields, FIRST_LEASE, LARGE, type OperationCases } from '../case.ts';
 
 const put = (key: string, value = 'v', more: Fields = {}): Fields => {
   return { type: 'PUT', key, value, ...more };
@@ -333,5 +333,6 @@ export const transaction: OperationCases = {
         reply: 'IDEMPOTENCY_CONFLICT',
       },
     ],
+    ...longMessageCase({ operations: [{ type: 'DELETE', key: 'a' }] }),
   },
 };

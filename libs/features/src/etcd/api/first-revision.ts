@@ -17,10 +17,11 @@ import {
   orThrow,
 } from '@kvstore/contract';
 import { KvApi } from '@kvstore/service';
+import { ownPrincipal } from '@kvstore/state-machine';
 import type { EtcdKeyspace } from './keyspace.ts';
 import { plainPut } from './kv/kv-service.ts';
 
-const PRINCIPAL = 'etcd-port';
+const PRINCIPAL = ownPrincipal('etcd-port');
 
 export class FirstRevision {
   /** Stays false on a standby without any change, even though `ensureReached` resolves. */

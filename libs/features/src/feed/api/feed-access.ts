@@ -33,14 +33,27 @@ export function ownerOf({ caller, claimValues }: GuardedClient): Sink['owner'] {
  * the sink's range.
  */
 export function ownerAccessCheck(stores: Stores, { owner, settings }: Sink): AccessCheck {
-  // Rebuild the caller from the stored identity. `claimValues` stands in for the owner's token: it
-  // has the values of the claims that the owner's roles refer to.
-  const claims = (name: string) => ({ value: owner.claimValues?.[name] });
-  const { client } = stores.of({ kind: 'caller', ...owner, claims } satisfies Caller);
+  const client = clientOfOwner(stores, owner);
   const query = currentRevisionQuery(settings);
   return async () => {
     const refusal = await client.refusalOfQuery(query);
     const detail = `Its owner, ${owner.principal}, may not read its keys. ${refusal?.detail} Grant the permission, or resume the sink as a user who has it.`;
     return refusal && { ...refusal, code: 'PERMISSION_DENIED', detail };
   };
+}
+
+/** Returns a check of whether the sink's owner may see the authors and messages in its range. */
+export function ownerAuthorsCheck(stores: Stores, { owner, settings }: Sink): () => boolean {
+  const client = clientOfOwner(stores, owner);
+  const query = currentRevisionQuery(settings);
+  return () => client.maySeeAuthors(query);
+}
+
+/**
+ * Rebuilds the caller from the stored identity. `claimValues` stands in for the owner's token: it
+ * has the values of the claims that the owner's roles refer to.
+ */
+function clientOfOwner(stores: Stores, owner: Sink['owner']): GuardedClient {
+  const claims = (name: string) => ({ value: owner.claimValues?.[name] });
+  return stores.of({ kind: 'caller', ...owner, claims } satisfies Caller).client;
 }

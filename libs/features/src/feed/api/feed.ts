@@ -20,6 +20,8 @@
  *      - The key expired after this store was demoted (stopped being the primary region). A demoted
  *        store changes only through expiry, so the feed ends there.
  *      - The revision of the expiry is above `FeedDependencies.expiryLimit`.
+ *   4. Events have an author and a message only if those access rules allow that too. The keys of a
+ *      snapshot have none.
  */
 import { isUtf8 } from 'node:buffer';
 import type { Change as ShownChange, Draft } from '@kvstore/api';
@@ -69,6 +71,8 @@ export interface FeedDependencies {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly expiryLimit?: ExpiryLimit | undefined;
+  /** Called after each access check. Without it, no event has an author or a message. */
+  readonly maySeeAuthors?: (() => boolean) | undefined;
 }
 
 /**
@@ -131,7 +135,8 @@ export class Feed {
       const page = await (isInSnapshot(from)
         ? this.#readSnapshotPage(from, eventsMax)
         : this.#readChanges(from, eventsMax));
-      return (await this.checkAccess()) ?? page;
+      const refusal = await this.checkAccess();
+      return refusal ?? (this.#dependencies.maySeeAuthors?.() ? page : withoutAuthors(page));
     } catch (error) {
       if (error instanceof FailureException) return error.failure;
       throw error;
@@ -204,7 +209,7 @@ export class Feed {
    * Builds a page from the first `eventsMax` changes that are in the range. `taken` counts the
    * changes already read of `revision`, including those outside the range.
    */
-  #pageOf(from: Cursor, { changes, next }: ChangesResult, eventsMax: number): Page {
+  #pageOf(from: Cursor, { changes, next, attributions }: ChangesResult, eventsMax: number): Page {
     const cluster = requireStoreId(this.#dependencies.client);
     const events: FeedEvent[] = [];
     let revision = revisionBeingRead(from);
@@ -219,7 +224,8 @@ export class Feed {
         if (events.length === eventsMax) {
           return { events, next: cursorWithin(revision, taken) };
         }
-        events.push(this.#eventOf(change, `${cluster}:${revision}:${taken}${this.#idSuffix}`));
+        const event = this.#eventOf(change, `${cluster}:${revision}:${taken}${this.#idSuffix}`);
+        events.push(Object.assign(event, attributions?.of(change.record)));
       }
       taken += 1;
     }
@@ -317,6 +323,11 @@ export class Feed {
     const answer = orThrow(await this.#dependencies.client.query(query, LINEARIZABLE, TIMEOUT_MS));
     return answer.result;
   }
+}
+
+function withoutAuthors(page: Page): Page {
+  const events = page.events.map(({ author: _author, message: _message, ...event }) => event);
+  return { ...page, events };
 }
 
 function revisionBeingRead(cursor: Cursor): Revision {

@@ -9,7 +9,12 @@ export {
   isCursor,
   isInSnapshot,
 } from './cursor.ts';
-export { ownerOf, currentRevisionQuery, ownerAccessCheck } from './feed-access.ts';
+export {
+  ownerOf,
+  currentRevisionQuery,
+  ownerAccessCheck,
+  ownerAuthorsCheck,
+} from './feed-access.ts';
 export {
   type ExpiryLimit,
   Feed,

@@ -4,7 +4,12 @@
  *     which commands it accepts.
  *   - `active` (active-active): two regions both write to a namespace, and exchange their writes.
  */
-import { type ApplyFeature, opaqueKind, writeMirrorState } from '@kvstore/state-machine';
+import {
+  type ApplyFeature,
+  opaqueKind,
+  ownAttribution,
+  writeMirrorState,
+} from '@kvstore/state-machine';
 import { applyActiveAction } from './active/active-active.ts';
 import { runActiveQuery } from './active/active-query.ts';
 import { ActiveTable, PAIRS_PER_WRITE } from './active/active-table.ts';
@@ -34,7 +39,10 @@ export const regions: ApplyFeature = {
       commands: {
         'mirror-apply': (command) => deferIfBacklog() ?? applyMirrorStep(keyspace, command),
         'mirror-control': (command) => deferIfBacklog() ?? applyMirrorControl(keyspace, command),
-        'active-active': (command) => applyActiveAction(keyspace, command),
+        'active-active': (command) =>
+          keyspace.attributor.as(ownAttribution('replication'), () =>
+            applyActiveAction(keyspace, command),
+          ),
       },
       queries: {
         // The result is the revision of the access rules, followed by the mirror's state.

@@ -51,6 +51,7 @@ import {
   rangeOf,
   type AccessCheck,
   ownerAccessCheck,
+  ownerAuthorsCheck,
   resynced,
   runOf,
   type Sink,
@@ -107,6 +108,7 @@ export const changes: Handler<'Changes'> = async (request, context) => {
     // Keys still expire in a former primary region, although they may live on in the new primary.
     // This limit keeps a sink from reporting those expiries.
     expiryLimit: sink && expiryLimitOfSinks(region),
+    maySeeAuthors: createAuthorsCheck(range, sink, context),
   };
   const limit = request.limit || LIMIT_MAX;
   const readFromStart = () => {
@@ -170,6 +172,16 @@ function createAccessCheck(
 ): AccessCheck {
   const checkOwner = sink && ownerAccessCheck(gateway.stores, sink);
   return async () => (await client.refusalOfQuery(currentRevisionQuery(range))) ?? checkOwner?.();
+}
+
+/** Both the caller and the owner of the sink must be allowed to see authors and messages. */
+function createAuthorsCheck(
+  range: FeedRange,
+  sink: Sink | undefined,
+  { client, gateway }: OperationContext,
+): () => boolean {
+  const checkOwner = sink && ownerAuthorsCheck(gateway.stores, sink);
+  return () => client.maySeeAuthors(currentRevisionQuery(range)) && (checkOwner?.() ?? true);
 }
 
 interface PageRequest {

@@ -40,6 +40,7 @@ export interface DispatcherParts extends FeedDependencies {
   readonly destinations: ReadonlyMap<string, Destination>;
   /** Returns a function that checks whether the sink's owner may read the sink's keys. */
   readonly ownerAccessCheckOf: (sink: Sink) => AccessCheck;
+  readonly ownerAuthorsCheckOf: (sink: Sink) => () => boolean;
   readonly answers: AnswerBudget;
   readonly metrics: MetricRegistry;
   readonly log: EventLog;
@@ -189,7 +190,7 @@ export class Dispatcher {
     claimedVersion: number,
   ): void {
     const feed = new Feed(
-      this.#parts,
+      { ...this.#parts, maySeeAuthors: this.#parts.ownerAuthorsCheckOf(sink) },
       sink.settings,
       this.#parts.ownerAccessCheckOf(sink),
       sink.run,

@@ -131,6 +131,7 @@ class World {
       timers: store.time,
       clock: { monotonicMs: () => store.time.nowMs, wallMs: () => store.wallMs },
       destinations: new Map([['d', this.#destination(life)]]),
+      ownerAuthorsCheckOf: () => () => true,
       ownerAccessCheckOf: () => async () => undefined,
       // The sinks of a gateway with little memory take turns.
       answers: new AnswerBudget(answerBytes),

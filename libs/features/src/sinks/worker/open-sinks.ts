@@ -3,7 +3,7 @@ import type { ClusterClient, ClusterClientOptions } from '@kvstore/cluster-clien
 import type { MetricRegistry } from '@kvstore/metrics';
 import type { PlainTraffic, ServiceStart } from '@kvstore/process';
 import { eventOf } from '@kvstore/service';
-import { ownerAccessCheck, SinkWorker } from '../../feed/api/index.ts';
+import { ownerAccessCheck, ownerAuthorsCheck, SinkWorker } from '../../feed/api/index.ts';
 import type { FeatureConfig } from '../../options.ts';
 import { expiryLimitOfSinks, regionOf } from '../../regions/api/index.ts';
 import { configuredDestinations } from './destinations/configured.ts';
@@ -35,6 +35,7 @@ export async function openSinks(
       answers: host.answers,
       show: eventOf,
       ownerAccessCheckOf: (sink) => ownerAccessCheck(host.stores, sink),
+      ownerAuthorsCheckOf: (sink) => ownerAuthorsCheck(host.stores, sink),
       expiryLimit: expiryLimitOfSinks(regionOf(host)),
     });
   });

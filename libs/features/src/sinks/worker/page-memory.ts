@@ -101,11 +101,13 @@ export class PageMemory {
 
 function bytesOf({ events }: Page): number {
   let bytes = 0;
-  for (const { key, value, tags } of events) {
+  for (const { key, value, tags, author, message } of events) {
     // The key counts twice, because the event's envelope repeats it in the field `subject`.
     const json =
       2 * JSON.stringify(key).length +
       (tags ? JSON.stringify(tags).length : 0) +
+      (author?.length ?? 0) +
+      (message ? JSON.stringify(message).length : 0) +
       (value ? jsonLengthOf(value) : 0);
     bytes += EVENT_BYTES + (value?.length ?? 0) + JSON_COPIES * json;
   }

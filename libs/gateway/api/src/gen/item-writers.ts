@@ -22,6 +22,8 @@ export const itemWriters = {
     if (from.removed != null) to.entryText(15, from.removed);
     if (from.lease != null) to.entryInt(16, from.lease);
     if (from.omitted_bytes != null) to.entryInt(17, from.omitted_bytes);
+    if (from.author != null) to.entryText(18, from.author);
+    if (from.message != null) to.entryText(19, from.message);
   },
   Change(to: ProtoWriter, from: Draft<messages.Change>): void {
     if (from.type) to.entryText(1, from.type);
@@ -45,6 +47,8 @@ export const itemWriters = {
     if (from.left != null) to.entryBool(19, from.left);
     if (from.created_at != null) to.entryTime(20, from.created_at);
     if (from.updated_at != null) to.entryTime(21, from.updated_at);
+    if (from.author != null) to.entryText(22, from.author);
+    if (from.message != null) to.entryText(23, from.message);
   },
   BatchPutResult(to: ProtoWriter, from: Draft<messages.BatchPutResult>): void {
     if (from.key) to.entryText(1, from.key);

@@ -42,6 +42,8 @@ export interface PutRequest {
   readonly lease: number;
   /** If true, the key keeps its current time to live or lease. Cannot be combined with `ttl_seconds` or `lease`. */
   readonly keep_ttl: boolean;
+  /** The reason for the write, at most 1,024 bytes. It is stored with the revision, and shown in history. Default: none. */
+  readonly message: string;
 }
 
 export interface PutResponse {
@@ -98,6 +100,8 @@ export interface DeleteRequest {
   readonly strict: boolean;
   readonly conditions: Conditions | undefined;
   readonly idempotency_key: string;
+  /** The reason for the write, at most 1,024 bytes. It is stored with the revision, and shown in history. Default: none. */
+  readonly message: string;
 }
 
 export interface DeleteResponse {
@@ -120,6 +124,8 @@ export interface PatchRequest {
   readonly ttl_seconds: number | undefined;
   readonly conditions: Conditions | undefined;
   readonly idempotency_key: string;
+  /** The reason for the write, at most 1,024 bytes. It is stored with the revision, and shown in history. Default: none. */
+  readonly message: string;
 }
 
 export interface PatchResponse {
@@ -140,6 +146,8 @@ export interface SetTtlRequest {
   readonly ttl_seconds: number;
   readonly conditions: Conditions | undefined;
   readonly idempotency_key: string;
+  /** The reason for the write, at most 1,024 bytes. It is stored with the revision, and shown in history. Default: none. */
+  readonly message: string;
 }
 
 export interface SetTtlResponse {
@@ -163,6 +171,8 @@ export interface DeleteRangeRequest {
   /** Exclusive upper bound of the key range. Can be combined with `prefix`. */
   readonly end: string;
   readonly idempotency_key: string;
+  /** The reason for the writes, at most 1,024 bytes. It is stored with each revision, and shown in history. Default: none. */
+  readonly message: string;
 }
 
 export interface DeleteRangeResponse {
@@ -201,6 +211,13 @@ export interface Entry {
    * changed since, pass this `mod_revision` as `revision`, which works until that revision is compacted.
    */
   readonly omitted_bytes: number | undefined;
+  /**
+   * The caller that made the revision, or the store's own work in parentheses, such as "(expiry)" or "(restore)".
+   * Set only in a key's history. Absent without a login, for a compacted revision, and if the reader may not see it.
+   */
+  readonly author: string | undefined;
+  /** The message of the write, if it had one. Set only in a key's history, for a reader who may see `author`. */
+  readonly message: string | undefined;
 }
 
 export interface ListRequest {
@@ -342,6 +359,13 @@ export interface Revision {
   readonly changes: readonly KeyChange[];
   /** The number of selected keys that the revision changed, including those that `changes` leaves out. */
   readonly change_count: number;
+  /**
+   * The caller that made the revision, or the store's own work in parentheses, such as "(expiry)" or "(restore)".
+   * Absent without a login, and if the reader may not see it.
+   */
+  readonly author: string | undefined;
+  /** The message of the write, if it had one, and if the reader may see `author`. */
+  readonly message: string | undefined;
 }
 
 export interface RevisionsResponse {
@@ -572,6 +596,13 @@ export interface Change {
   readonly created_at: number | undefined;
   /** The time of the last write to the key, by the store's clock. Set only on a put. */
   readonly updated_at: number | undefined;
+  /**
+   * The caller that made the revision, or the store's own work in parentheses, such as "(expiry)" or "(restore)".
+   * Not set in watches and snapshots. Absent without a login, and if the reader may not see it.
+   */
+  readonly author: string | undefined;
+  /** The message of the write, if it had one. Not set in watches and snapshots, or if the reader may not see `author`. */
+  readonly message: string | undefined;
 }
 
 /** The position of a page in a snapshot. All its pages show one revision, and no change comes between them. */
@@ -678,6 +709,8 @@ export interface BatchPutRequest {
    * `results` ends with the first failure, or when half of the timeout has passed. Later entries are not written.
    */
   readonly in_order: boolean;
+  /** The reason for the writes, at most 1,024 bytes. It is stored with each revision, and shown in history. Default: none. */
+  readonly message: string;
 }
 
 export interface BatchPutResult {
@@ -763,6 +796,8 @@ export interface BatchDeleteRequest {
   readonly namespace: string;
   readonly keys: readonly string[];
   readonly idempotency_key: string;
+  /** The reason for the writes, at most 1,024 bytes. It is stored with each revision, and shown in history. Default: none. */
+  readonly message: string;
 }
 
 export interface BatchDeleteResult {
@@ -856,6 +891,8 @@ export interface TransactionRequest {
    * CONDITION_FAILED. Otherwise it counts as a false comparison.
    */
   readonly if_unchanged: readonly RangeCondition[];
+  /** The reason for the write, at most 1,024 bytes. It is stored with the revision, and shown in history. Default: none. */
+  readonly message: string;
 }
 
 export interface TransactionResult {

@@ -26,6 +26,7 @@ const PutRequest = message('PutRequest', [
   ['content_encoding', 9, 'text', 'one'],
   ['lease', 10, 'uint64', 'one'],
   ['keep_ttl', 11, 'bool', 'one'],
+  ['message', 12, 'text', 'one'],
 ]);
 const PutResponse = message('PutResponse', [
   ['namespace', 1, 'text', 'one'],
@@ -68,6 +69,7 @@ const DeleteRequest = message('DeleteRequest', [
   ['strict', 3, 'bool', 'one'],
   ['conditions', 4, Conditions, 'optional'],
   ['idempotency_key', 5, 'text', 'one'],
+  ['message', 6, 'text', 'one'],
 ]);
 const DeleteResponse = message('DeleteResponse', [
   ['revision', 1, 'uint64', 'one'],
@@ -80,6 +82,7 @@ const PatchRequest = message('PatchRequest', [
   ['ttl_seconds', 4, 'int64', 'optional'],
   ['conditions', 5, Conditions, 'optional'],
   ['idempotency_key', 6, 'text', 'one'],
+  ['message', 7, 'text', 'one'],
 ]);
 const PatchResponse = message('PatchResponse', [
   ['namespace', 1, 'text', 'one'],
@@ -97,6 +100,7 @@ const SetTtlRequest = message('SetTtlRequest', [
   ['ttl_seconds', 3, 'int64', 'required'],
   ['conditions', 4, Conditions, 'optional'],
   ['idempotency_key', 5, 'text', 'one'],
+  ['message', 6, 'text', 'one'],
 ]);
 const SetTtlResponse = message('SetTtlResponse', [
   ['namespace', 1, 'text', 'one'],
@@ -114,6 +118,7 @@ const DeleteRangeRequest = message('DeleteRangeRequest', [
   ['start', 3, 'text', 'one'],
   ['end', 4, 'text', 'one'],
   ['idempotency_key', 5, 'text', 'one'],
+  ['message', 6, 'text', 'one'],
 ]);
 const DeleteRangeResponse = message('DeleteRangeResponse', [
   ['deleted', 1, 'uint64', 'one'],
@@ -137,6 +142,8 @@ const Entry = message('Entry', [
   ['removed', 15, 'text', 'optional'],
   ['lease', 16, 'uint64', 'optional'],
   ['omitted_bytes', 17, 'uint64', 'optional'],
+  ['author', 18, 'text', 'optional'],
+  ['message', 19, 'text', 'optional'],
 ]);
 const ListRequest = message('ListRequest', [
   ['namespace', 1, 'text', 'one'],
@@ -207,6 +214,8 @@ const Revision = message('Revision', [
   ['time', 2, 'time', 'optional'],
   ['changes', 3, KeyChange, 'list'],
   ['change_count', 4, 'uint64', 'one'],
+  ['author', 5, 'text', 'optional'],
+  ['message', 6, 'text', 'optional'],
 ]);
 const RevisionsResponse = message('RevisionsResponse', [
   ['revisions', 1, Revision, 'list'],
@@ -312,6 +321,8 @@ const Change = message('Change', [
   ['left', 19, 'bool', 'optional'],
   ['created_at', 20, 'time', 'optional'],
   ['updated_at', 21, 'time', 'optional'],
+  ['author', 22, 'text', 'optional'],
+  ['message', 23, 'text', 'optional'],
 ]);
 const SnapshotPage = message('SnapshotPage', [
   ['first', 1, 'bool', 'one'],
@@ -355,7 +366,8 @@ const BatchPutRequest = message('BatchPutRequest', [
   ['entries', 2, BatchPutEntry, 'list'],
   ['idempotency_key', 3, 'text', 'one'],
   ['in_order', 4, 'bool', 'one'],
-], (): messages.BatchPutRequest => ({ namespace: '', entries: [], idempotency_key: '', in_order: false }));
+  ['message', 5, 'text', 'one'],
+], (): messages.BatchPutRequest => ({ namespace: '', entries: [], idempotency_key: '', in_order: false, message: '' }));
 const BatchPutResult = message('BatchPutResult', [
   ['key', 1, 'text', 'one'],
   ['status', 2, 'text', 'one'],
@@ -413,6 +425,7 @@ const BatchDeleteRequest = message('BatchDeleteRequest', [
   ['namespace', 1, 'text', 'one'],
   ['keys', 2, 'text', 'list'],
   ['idempotency_key', 3, 'text', 'one'],
+  ['message', 4, 'text', 'one'],
 ]);
 const BatchDeleteResult = message('BatchDeleteResult', [
   ['key', 1, 'text', 'one'],
@@ -467,7 +480,8 @@ const TransactionRequest = message('TransactionRequest', [
   ['failure', 5, TransactionOperation, 'list'],
   ['idempotency_key', 6, 'text', 'one'],
   ['if_unchanged', 7, RangeCondition, 'list'],
-], (): messages.TransactionRequest => ({ namespace: '', operations: [], compare: [], success: [], failure: [], idempotency_key: '', if_unchanged: [] }));
+  ['message', 8, 'text', 'one'],
+], (): messages.TransactionRequest => ({ namespace: '', operations: [], compare: [], success: [], failure: [], idempotency_key: '', if_unchanged: [], message: '' }));
 const TransactionResult = message('TransactionResult', [
   ['type', 1, 'text', 'one'],
   ['key', 2, 'text', 'one'],

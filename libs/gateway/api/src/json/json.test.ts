@@ -23,6 +23,7 @@ test('a body uses the declared field names, and omitted fields get their default
     content_encoding: '',
     lease: 0,
     keep_ttl: false,
+    message: '',
     tags: Object.fromEntries([['__proto__', 'x']]),
   });
   expect(read(Put.request, '{"value":"é","conditions":{"exists":false}}')).toMatchObject({

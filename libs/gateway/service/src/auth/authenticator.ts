@@ -10,6 +10,7 @@
  */
 import type { Failure } from '@kvstore/contract';
 import type { Claims } from '@kvstore/identity';
+import { ANONYMOUS_PRINCIPAL } from '@kvstore/state-machine';
 import type { MappedUser } from '../access/rights/group-roles.ts';
 import type { Logins } from '../access/logins.ts';
 import type { LdapSessionStore } from './verifiers.ts';
@@ -86,7 +87,7 @@ export interface Authenticator {
   onRevoked(listener: () => void): void;
 }
 
-export const ANONYMOUS: Caller = { kind: 'caller', principal: 'anonymous' };
+export const ANONYMOUS: Caller = { kind: 'caller', principal: ANONYMOUS_PRINCIPAL };
 
 /** Admits every request, whatever its credentials. */
 export const NO_AUTHENTICATION: Authenticator = {

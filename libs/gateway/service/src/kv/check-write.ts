@@ -30,6 +30,7 @@ import {
   checkIdempotencyKey,
   checkKey,
   checkLeaseTtl,
+  checkMessage,
   checkNamespace,
   checkValue,
 } from './kv-input.ts';
@@ -62,6 +63,7 @@ export function checkWrite(request: ClientWrite): Failure | undefined {
     checkNamespace(request.namespace) ??
     checkKeyAndConditions(request) ??
     checkIdempotencyKey(request.idempotencyKey) ??
+    checkMessage(request.message) ??
     checkKindSpecificFields(request)
   );
 }

@@ -4,7 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { checkKeyLength, checkMediaType, failure, Limits, type Failure } from '@kvstore/contract';
-import type { Condition, Tag } from '@kvstore/state-machine';
+import { MESSAGE_BYTES_MAX, type Condition, type Tag } from '@kvstore/state-machine';
 
 export const DEFAULT_NAMESPACE = 'default';
 export const DEFAULT_CONTENT_TYPE = 'application/octet-stream';
@@ -91,5 +91,13 @@ export function checkConditions(conditions: readonly Condition[]): Failure | und
 }
 
 function invalid(detail: string): Failure {
+  return failure('INVALID_ARGUMENT', detail);
+}
+
+export function checkMessage(message: string | undefined): Failure | undefined {
+  if (message === undefined) return undefined;
+  const bytes = Buffer.byteLength(message);
+  if (bytes <= MESSAGE_BYTES_MAX) return undefined;
+  const detail = `The message has ${bytes} bytes, and the limit is ${MESSAGE_BYTES_MAX}. Shorten it, or store the long text in a key.`;
   return failure('INVALID_ARGUMENT', detail);
 }

@@ -16,6 +16,7 @@ export interface KeyWriteFields {
   readonly key: string | Uint8Array;
   readonly conditions: Conditions | undefined;
   readonly idempotency_key: string;
+  readonly message: string;
 }
 
 /** The fields that every write of one key has. */
@@ -29,6 +30,7 @@ export function keyWriteOf(
     conditions: conditionsOf(request.conditions),
     principal,
     idempotencyKey: request.idempotency_key || undefined,
+    message: request.message || undefined,
   };
 }
 

@@ -73,7 +73,7 @@ test('a reader of changes learns that some are missing', () => {
     expect(changesAfter(at)).toEqual({ kind: 'compacted', oldest: FAR });
   }
   const next = { revision: FAR + 1, taken: 0 };
-  expect(changesAfter(FAR)).toEqual({ changes: [], next });
+  expect(changesAfter(FAR)).toMatchObject({ changes: [], next });
   machine.run([put('k', 'new')]);
   expect(changesAfter(FAR)).toMatchObject({ changes: [{ record: { modRevision: FAR + 1 } }] });
 });

@@ -11,6 +11,7 @@
  *   flag 1   u64 revision of the access rules that allowed the command
  *   flag 2   trace context: 16 bytes trace id, 8 bytes span id, u8 trace flags
  *   flag 4   u64 digest of the schemas that the command was validated with
+ *   flag 8   u16+message
  *
  * A command carries the lowest feature level that can express it, so that older builds can read as
  * much as possible. The state machine ignores the trace context.
@@ -19,12 +20,22 @@
  * replica. A command above this build's feature level throws `FeatureLevelError`, and the replica
  * must stop.
  */
-import { assert, ByteReader, type ByteWriter, DecodeError, encodeName } from '@kvstore/std';
-import { FEATURE_LEVEL, FeatureLevelError } from '../feature-level.ts';
+import {
+  assert,
+  ByteReader,
+  type ByteWriter,
+  DecodeError,
+  decodeUtf8,
+  encodeName,
+  encodeUtf8,
+  xxh32,
+} from '@kvstore/std';
+import { AUTHORS_LEVEL, FEATURE_LEVEL, FeatureLevelError } from '../feature-level.ts';
 import { SCHEMAS_LEVEL } from './schema-digest.ts';
 import type { Command, EncodableCommand } from './command.ts';
 import { decodeRaise, encodeRaise } from './raise-level.ts';
 import { decodeRegistration, encodeRegistration } from './session.ts';
+import type { Write } from './write.ts';
 import { writeTypeByNumber, writeTypeOf } from './writes.ts';
 
 /**
@@ -54,15 +65,15 @@ const HIGHEST_KIND_BY_LEVEL: readonly (number | undefined)[] = [
   SET_ACCESS, // level 8
 ];
 
-const HeaderFlag = { access: 1, trace: 2, schemas: 4 } as const;
+const HeaderFlag = { access: 1, trace: 2, schemas: 4, message: 8 } as const;
 /** The first feature level whose commands have a header. */
 const HEADER_LEVEL = 2;
 const TRACE_BYTES = 25;
 const HEADER_BYTES_MAX = 1 + 8 + TRACE_BYTES + 8;
 
 /**
- * The header fields that the sender passes separately. The schemas' digest is taken from the
- * command itself.
+ * The header fields that the sender passes separately. The schemas' digest and the message are
+ * taken from the command itself.
  */
 export interface CommandHeader {
   /** Revision of the access rules that allowed the command. */
@@ -85,6 +96,7 @@ export function requiredLevelOf(command: EncodableCommand): number {
       return command.level;
     default: {
       const level = writeTypeOf(command.kind).requiredLevel(command);
+      if (command.message !== undefined) return Math.max(level, AUTHORS_LEVEL);
       return command.schemas === undefined ? level : Math.max(level, SCHEMAS_LEVEL);
     }
   }
@@ -116,7 +128,7 @@ export function encodeCommand(
     default: {
       const writeType = writeTypeOf(command.kind);
       writer.u8(writeType.number);
-      if (hasHeader) encodeHeader(writer, header, command.schemas);
+      if (hasHeader) encodeHeader(writer, header, command);
       writer.bytes8(encodeName(command.principal)).bytes8(encodeName(command.namespace));
       writeType.encode(writer, command, level);
     }
@@ -126,12 +138,13 @@ export function encodeCommand(
 function encodeHeader(
   writer: ByteWriter,
   { allowedBy, trace }: CommandHeader = {},
-  schemas?: number,
+  { schemas, message }: Pick<Write, 'schemas' | 'message'> = {},
 ): void {
   writer.u8(
     (allowedBy === undefined ? 0 : HeaderFlag.access) |
       (trace === undefined ? 0 : HeaderFlag.trace) |
-      (schemas === undefined ? 0 : HeaderFlag.schemas),
+      (schemas === undefined ? 0 : HeaderFlag.schemas) |
+      (message === undefined ? 0 : HeaderFlag.message),
   );
   if (allowedBy !== undefined) writer.u64(allowedBy);
   if (trace !== undefined) {
@@ -139,6 +152,7 @@ function encodeHeader(
     writer.raw(trace);
   }
   if (schemas !== undefined) writer.u64(schemas);
+  if (message !== undefined) writer.bytes16(encodeUtf8(message));
 }
 
 /**
@@ -152,8 +166,11 @@ export function commandBytesMax(command: EncodableCommand): number {
       return 16 + HEADER_BYTES_MAX;
     case 'raise-level':
       return 8 + HEADER_BYTES_MAX + (command.sessions === 'any' ? 0 : 8 * command.sessions.length);
-    default:
-      return HEADER_BYTES_MAX + writeTypeOf(command.kind).bytesMax(command);
+    default: {
+      // A UTF-16 code unit takes at most 3 bytes of UTF-8.
+      const messageBytes = command.message === undefined ? 0 : 2 + 3 * command.message.length;
+      return HEADER_BYTES_MAX + messageBytes + writeTypeOf(command.kind).bytesMax(command);
+    }
   }
 }
 
@@ -185,16 +202,34 @@ function decodeFields(reader: ByteReader, level: number): Command {
   const command = writeType.decode(reader, { principal, namespace }, level);
   // The header fields are added only if present, because most stores have no access rules and no
   // schemas.
-  return header === undefined ? command : Object.assign(command, header);
+  if (header === undefined) return command;
+  if (header.message === undefined || command.idempotencyKey === undefined)
+    return Object.assign(command, header);
+  return Object.assign(command, header, { digest: withMessage(command.digest, header.message) });
 }
 
+/** A request with another message is another request, so the message changes the digest's lower half. */
+function withMessage(digest: number, message: string): number {
+  const lower32Bits = digest % 2 ** 32;
+  return digest - lower32Bits + xxh32(encodeUtf8(message), lower32Bits);
+}
+
+type HeaderFields = Pick<Write, 'allowedBy' | 'schemas' | 'message'>;
+
 /** Returns the header fields that the state machine needs, if there are any. Skips the trace context. */
-function readHeader(reader: ByteReader, level: number): object | undefined {
+function readHeader(reader: ByteReader, level: number): HeaderFields | undefined {
   const flags = reader.u8();
   const knownFlags =
-    HeaderFlag.access | HeaderFlag.trace | (level < SCHEMAS_LEVEL ? 0 : HeaderFlag.schemas);
+    HeaderFlag.access |
+    HeaderFlag.trace |
+    (level < SCHEMAS_LEVEL ? 0 : HeaderFlag.schemas) |
+    (level < AUTHORS_LEVEL ? 0 : HeaderFlag.message);
   if (flags > knownFlags) throw new DecodeError('unknown flags of a command');
   const access = (flags & HeaderFlag.access) === 0 ? undefined : { allowedBy: reader.u64() };
   if ((flags & HeaderFlag.trace) !== 0) reader.raw(TRACE_BYTES);
-  return (flags & HeaderFlag.schemas) === 0 ? access : { ...access, schemas: reader.u64() };
+  const fields = (flags & HeaderFlag.schemas) === 0 ? access : { ...access, schemas: reader.u64() };
+  if ((flags & HeaderFlag.message) === 0) return fields;
+  const message = decodeUtf8(reader.bytes16());
+  if (message === '') throw new DecodeError('an empty message');
+  return { ...fields, message };
 }

@@ -22,7 +22,10 @@ export interface Tag {
 /** Fields of every write of user data. */
 export interface Write {
   readonly namespace: string;
+  /** The authenticated caller, who becomes the author of the write's revision. */
   readonly principal: string;
+  /** Stored with the write's revision. 1 to 1,024 bytes. */
+  readonly message?: string | undefined;
   /**
    * At most 255 bytes. Of several commands with the same idempotency key and principal, only one is
    * applied.

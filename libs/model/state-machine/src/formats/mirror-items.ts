@@ -19,6 +19,7 @@
  *     delete      u8+namespace · u16+key · u8 has expired
  *     chunk       u8+namespace · u32+bytes
  *     commit      u64 revision of the source
+ *     attributed-commit  the same · attribution (`authors/attribution.ts`), from feature level 34 on
  *     copy        u64 revision of the source
  *     copied      u16+place
  *     sweep       u8+namespace · u16+from
@@ -39,6 +40,7 @@ import {
   type Revision,
   revision,
 } from '@kvstore/std';
+import { type Attribution, readAttribution, writeAttribution } from '../authors/attribution.ts';
 import type { Content } from '../commands/content.ts';
 import {
   readContent,
@@ -94,6 +96,12 @@ export type MirrorItem =
   | { readonly kind: 'chunk'; readonly namespace: string; readonly bytes: Uint8Array }
   /** All changes up to this revision have been received. */
   | { readonly kind: 'commit'; readonly revision: Revision }
+  /** A `commit` whose changes have an author or a message. */
+  | {
+      readonly kind: 'attributed-commit';
+      readonly revision: Revision;
+      readonly attribution: Attribution;
+    }
   /** A full copy of the keys as of this revision begins. */
   | { readonly kind: 'copy'; readonly revision: Revision }
   // Ends one page of a full copy. `place` is the position at which the source continues.
@@ -137,6 +145,7 @@ const KINDS = [
   'retention',
   'definition',
   'put-upload',
+  'attributed-commit',
 ] as const;
 
 export function writeMirrorItem(writer: ByteWriter, item: MirrorItem): void {
@@ -171,6 +180,8 @@ export function writeMirrorItem(writer: ByteWriter, item: MirrorItem): void {
     case 'commit':
     case 'copy':
       return void writer.u64(item.revision);
+    case 'attributed-commit':
+      return writeAttribution(writer.u64(item.revision), item.attribution);
     case 'copied':
       return void writer.bytes16(encodeUtf8(item.place));
     case 'sweep':
@@ -224,6 +235,8 @@ function readItem(reader: ByteReader): MirrorItem {
     case 'commit':
     case 'copy':
       return { kind, revision: revision(reader.u64()) };
+    case 'attributed-commit':
+      return { kind, revision: revision(reader.u64()), attribution: readAttribution(reader) };
     case 'copied':
       return { kind, place: decodeUtf8(reader.bytes16()) };
     case 'sweep':

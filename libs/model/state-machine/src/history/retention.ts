@@ -25,6 +25,7 @@
  *           · u64 log time of the watermark's revision
  */
 import { assert, ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
+import { identityOfChange } from '../authors/change-value.ts';
 import { EXTRA_REVISION_LEVEL } from '../feature-level.ts';
 import { after } from '../expiry/log-time.ts';
 import { lookUpRecord } from '../records/lazy-record.ts';
@@ -260,7 +261,7 @@ export class Retention {
     const [change] = this.#store.scan({ from, to: changeKey(revision, 1) });
     assert(change !== undefined, 'a revision above the watermark must have a change');
     // Build the stored key of that version: take the key of the newest one, and set its revision.
-    const versionKey = newestVersionKeyOf(change.value);
+    const versionKey = newestVersionKeyOf(identityOfChange(change.value));
     setRevision(versionKey, revision);
     const record = lookUpRecord(this.#store, versionKey);
     assert(record !== undefined, 'a change must have a stored version');

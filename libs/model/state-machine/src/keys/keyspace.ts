@@ -5,6 +5,8 @@
  *   version key (namespace · key · revision)  →  record     to read a key at a revision
  *   change key (revision · index within it)   →  identity   the "change list", in revision order
  *
+ * The first change of a revision also has its author and message (`authors/change-value.ts`).
+ *
  * Newer versions sort first. So a lookup starts at `newestVersionKey`, which sorts before them all.
  *
  * An expired key keeps its live version until it is removed: by `expire`, or when a command loads
@@ -35,6 +37,7 @@
 import { assert, type ClassOf, type LogTimeMs, type Revision, sharesPrefix } from '@kvstore/std';
 import { createRevisionAfter } from '../commands/content.ts';
 import { AccessRules } from '../access-rules.ts';
+import { Attributor, identityOfChange } from '../authors/change-value.ts';
 import { encodeBareRecord } from '../records/bare-record.ts';
 import { isKey, isNamespace } from '../command-validity.ts';
 import { CompactionMarks } from '../history/compaction-marks.ts';
@@ -116,6 +119,7 @@ const PLACEHOLDER_KEY: UserKey = { namespace: RESERVED_NAMESPACE_PREFIX, key: Ui
 
 export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   readonly access: AccessRules;
+  readonly attributor: Attributor;
   /** Caches the number of keys in ranges. */
   readonly countCache: CountCache;
   readonly rangeSurveys: RangeSurveys;
@@ -151,6 +155,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     this.#expiryIndex = expiry;
     this.leases = leases;
     this.access = new AccessRules(store, state);
+    this.attributor = new Attributor(state);
     this.countCache = new CountCache(store);
     this.rangeSurveys = new RangeSurveys(store);
     this.definitions = new DefinitionTable(store, state);
@@ -175,7 +180,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const { live } = loadedKey;
     if (live?.expiresAt === undefined || live.expiresAt > this.#state.logTime) return loadedKey;
     const { spent: spentBefore } = this.work;
-    this.#remove(loadedKey, live, 'expire');
+    // The expiry is not the work of the command that has met the key.
+    this.attributor.as(undefined, () => this.#remove(loadedKey, live, 'expire'));
     // `recordExpiryWork` may throw, to defer a command that has spent too much work on expired
     // keys. That must not happen within `inOneRevision`, where the command may be partly written.
     if (this.#changesInRevision === undefined)
@@ -472,7 +478,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const prefix = namespacePrefix(namespace).subarray(1);
     const bounds = { from: changeKey((since + 1) as Revision, 0), to: CHANGES_END };
     let changesLeft = CHANGES_READ_MAX;
-    for (const { value: identity } of this.#store.scan(bounds)) {
+    for (const { value } of this.#store.scan(bounds)) {
+      const identity = identityOfChange(value);
       if (changesLeft === 0 || sharesPrefix(identity, prefix, prefix.length)) return true;
       changesLeft -= 1;
     }
@@ -627,9 +634,9 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const indexInRevision = this.#changesInRevision ?? 0;
     if (this.#changesInRevision !== undefined) this.#changesInRevision += 1;
     this.#store.put(versionKey, record);
-    this.#store.put(changeKey(revision, indexInRevision, this.#changeKeyScratch), identity);
-    // Two key-value pairs were written, and each contains the identity.
-    this.work.spend(2 * (PAIR_WORK + identity.length) + record.length);
+    const change = indexInRevision === 0 ? this.attributor.firstChange(identity) : identity;
+    this.#store.put(changeKey(revision, indexInRevision, this.#changeKeyScratch), change);
+    this.work.spend(2 * PAIR_WORK + identity.length + record.length + change.length);
     return identity;
   }
 

@@ -45,7 +45,8 @@
  *                1D · u64 id · folder                        usage of a folder
  *                1E · u64 id                                 usage of folders that is being removed
  *   01 versions  text namespace · text key · u64 ~revision   one version of a user key
- *   02 changes   u64 revision · u32 n                        identity of the n-th changed key
+ *   02 changes   u64 revision · u32 n                        identity of the n-th changed key, and for
+ *                                                            n = 0 the author and message
  */
 import { DecodeError, encodeUtf8, type Revision } from '@kvstore/std';
 import { readU32, readU64, writeU32, writeU64 } from '../records/fixed-fields.ts';
@@ -284,7 +285,7 @@ export function decodeIdentity(identity: Uint8Array): UserKey {
   };
 }
 
-/** Key of the n-th change of a revision. Its value is the identity of the changed key. */
+/** Key of the n-th change of a revision. Its value names the changed key (`authors/change-value.ts`). */
 export function changeKey(at: Revision, n: number, scratch?: Scratch): Uint8Array {
   const bytes = scratch?.take(CHANGE_KEY_BYTES) ?? new Uint8Array(CHANGE_KEY_BYTES);
   bytes[0] = Space.changes;

@@ -34,8 +34,8 @@ test('changes are puts, deletes and expiries, in order of revision', () => {
   expect(ask(machine, changes(0))).toMatchObject({ next: after(5) });
   expect(shown(ask(machine, changes(0)))).toEqual([...all, '5 other/b expire']);
   expect(shown(ask(machine, changes(3)))).toEqual(['4 default/a delete', '5 other/b expire']);
-  expect(ask(machine, changes(5))).toEqual({ next: after(5), changes: [] });
-  expect(ask(machine, changes())).toEqual({ next: after(5), changes: [] });
+  expect(ask(machine, changes(5))).toMatchObject({ next: after(5), changes: [] });
+  expect(ask(machine, changes())).toMatchObject({ next: after(5), changes: [] });
 });
 
 test('a range returns the changes of its keys, and skips all others', () => {

@@ -9,7 +9,7 @@
  * (`range-surveys.ts`). Once that is finished, the scan jumps from one of their revisions to the next.
  *
  *   query:    u8+namespace · u16+from · u16+to · u8 flag · position (if the flag is 1) · u32 bytesMax
- *   result:   u32 count · count × (u16+identity · u32+stored record) · position
+ *   result:   u32 count · count × (u16+identity · u32+stored record) · position · attributions
  *   position: u64 revision · u32 number of that revision's changes that were already read
  */
 import {
@@ -21,6 +21,12 @@ import {
   encodeUtf8,
   type Revision,
 } from '@kvstore/std';
+import { Attributions, AttributionsWriter, itemCountOf } from '../authors/attributions.ts';
+import {
+  attributionOfChange,
+  identityOfChange,
+  lookUpAttribution,
+} from '../authors/change-value.ts';
 import { type LazyRecord, lookUpRecord } from '../records/lazy-record.ts';
 import {
   CHANGES_END,
@@ -84,6 +90,8 @@ export interface ChangesResult {
   /** Where the next query continues. No earlier change is missing. */
   readonly next: ChangePosition;
   readonly changes: readonly Change[];
+  /** Removed for a caller who may not see them. */
+  readonly attributions?: Attributions | undefined;
 }
 
 export interface ChangeSource {
@@ -139,11 +147,12 @@ function readPosition(reader: ByteReader): ChangePosition {
 }
 
 export function readChangesResult(reader: ByteReader): ChangesResult {
-  const changes = reader.list(reader.u32(), () => {
+  const count = reader.u32();
+  const changes = reader.list(itemCountOf(count), () => {
     const { namespace, key } = decodeIdentity(reader.bytes16());
     return { namespace, key, record: readRecord32(reader) };
   });
-  return { next: readPosition(reader), changes };
+  return { next: readPosition(reader), changes, attributions: new Attributions(reader, count) };
 }
 
 /** Why the changes from this position on cannot be read. Undefined if they can. */
@@ -177,9 +186,11 @@ export function runChanges(
   const range = query.namespace === '' ? undefined : versionRangeOf(query);
   const isInRange = rangeFilterOf(query);
   const log = new ChangeLogScan(store, slice);
+  const attributions = new AttributionsWriter();
+  let lastAdded = 0;
   let passedOver = 0;
   let steps = FIRST_SURVEY_STEPS;
-  for (const { position, identity } of log.from(query.at ?? next)) {
+  for (const { position, value } of log.from(query.at ?? next)) {
     // `isSpent` stays false until `recordProgress`, so every page moves past at least one change.
     slice.spend(1);
     if (slice.isSpent) {
@@ -187,14 +198,20 @@ export function runChanges(
       break;
     }
     const { revision } = position;
+    const identity = identityOfChange(value);
     if (isInRange(identity) && (filter?.selects(decodeIdentity(identity).key, revision) ?? true)) {
       const record = recordAt(store, identity, revision);
+      const attribution =
+        revision === lastAdded ? undefined : attributionAt(store, position, value);
       bytes += CHANGE_OVERHEAD_BYTES + identity.length + record.length;
+      bytes += AttributionsWriter.bytesOf(attribution);
       if (bytes > Math.min(query.bytesMax, RESULT_BYTES_MAX) && count > 0) {
         next = position;
         break;
       }
       writer.bytes16(identity).bytes32(record.whole);
+      attributions.add(revision, attribution);
+      lastAdded = revision;
       count += 1;
     } else if (range !== undefined && ++passedOver === steps) {
       const request = { at: revision, current, steps };
@@ -203,8 +220,17 @@ export function runChanges(
     }
     slice.recordProgress();
   }
-  writer.patchU32(countOffset, count);
   writePosition(writer, next);
+  attributions.finish(writer, countOffset, count);
+}
+
+/** A revision's first change may lie in an earlier page, or outside the range. */
+function attributionAt(
+  store: OrderedStore,
+  { revision, taken }: ChangePosition,
+  value: Uint8Array,
+): Uint8Array | undefined {
+  return taken > 0 ? lookUpAttribution(store, revision) : attributionOfChange(value);
 }
 
 class ChangeLogScan {
@@ -218,13 +244,13 @@ class ChangeLogScan {
     this.#slice = slice;
   }
 
-  *from(start: ChangePosition): Generator<{ position: ChangePosition; identity: Uint8Array }> {
+  *from(start: ChangePosition): Generator<{ position: ChangePosition; value: Uint8Array }> {
     let from: Uint8Array | undefined = changeKey(start.revision, start.taken);
     while (from !== undefined) {
       const pairs: Iterable<KeyValue> = this.#store.scan({ from, to: CHANGES_END });
       from = undefined;
       let needless = 0;
-      for (const { key, value: identity } of pairs) {
+      for (const { key, value } of pairs) {
         const position = decodeChangeKey(key);
         const { revision } = position;
         const wanted = this.changed ? nextOfInterest(this.changed, revision) : revision;
@@ -235,7 +261,7 @@ class ChangeLogScan {
           this.#slice.spend(SEEK_STEPS);
           break;
         }
-        yield { position, identity };
+        yield { position, value };
       }
     }
   }

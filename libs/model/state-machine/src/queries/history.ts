@@ -6,14 +6,15 @@
  *
  *   query:  u8+namespace · u16+key · u64 below (0: no bound) · u32 limit · u32 bytes max
  *   result: u64 oldest · u32 count · that many u32+record · u64 resume below (0: last page)
+ *           · attributions
  */
-import {
-  type ByteReader,
-  type ByteWriter,
-  decodeUtf8,
-  encodeUtf8,
-  type Revision,
-} from '@kvstore/std';
+import { type ByteReader, ByteWriter, decodeUtf8, encodeUtf8, type Revision } from '@kvstore/std';
+import { ownAttribution, writeAttribution } from '../authors/attribution.ts';
+import { Attributions, AttributionsWriter, itemCountOf } from '../authors/attributions.ts';
+import { lookUpAttribution } from '../authors/change-value.ts';
+import { AUTHORS_LEVEL } from '../feature-level.ts';
+import { restoreRevisionOf } from '../restore/restored-records.ts';
+import type { SystemState } from '../system-state.ts';
 import { isKey, isNamespace } from '../command-validity.ts';
 import { type LazyRecord, recordOfPair } from '../records/lazy-record.ts';
 import { newestVersionKey, setRevision } from '../keys/ordered-keys.ts';
@@ -51,6 +52,8 @@ export interface HistoryResult {
   readonly versions: readonly StoredRecord[];
   /** `below` of the next page. Undefined on the last page. */
   readonly resumeBelow: Revision | undefined;
+  /** Removed for a caller who may not see them. */
+  readonly attributions?: Attributions | undefined;
 }
 
 const LENGTH_PREFIX_BYTES = 4;
@@ -76,10 +79,13 @@ export function readHistoryQuery(reader: ByteReader): HistoryQuery {
 }
 
 export function readHistoryResult(reader: ByteReader): HistoryResult {
+  const oldest = reader.u64() as Revision;
+  const count = reader.u32();
   return {
-    oldest: reader.u64() as Revision,
-    versions: reader.list(reader.u32(), readRecord32),
+    oldest,
+    versions: reader.list(itemCountOf(count), readRecord32),
     resumeBelow: revisionUnlessZero(reader.u64()),
+    attributions: new Attributions(reader, count),
   };
 }
 
@@ -87,14 +93,11 @@ function revisionUnlessZero(revision: number): Revision | undefined {
   return revision === 0 ? undefined : (revision as Revision);
 }
 
-/**
- * Runs the query, and appends the encoded result to `writer`. `oldest` is the first revision whose
- * state can still be read. `slice` is the page's work budget.
- */
+/** Runs the query, and appends the encoded result to `writer`. `slice` is the page's work budget. */
 export function runHistory(
   store: OrderedStore,
   query: HistoryQuery,
-  oldest: Revision,
+  { watermark: oldest, featureLevel }: SystemState,
   slice: Slice,
   writer: ByteWriter,
 ): void {
@@ -105,8 +108,11 @@ export function runHistory(
   let count = 0;
   let resumeBelow = 0;
   let bytes = 0;
+  const attributions = new AttributionsWriter();
   for (const { revision, record } of keptVersions(store, query, oldest)) {
-    bytes += LENGTH_PREFIX_BYTES + record.length;
+    const attribution =
+      featureLevel < AUTHORS_LEVEL ? undefined : attributionOf(store, revision, oldest);
+    bytes += LENGTH_PREFIX_BYTES + record.length + AttributionsWriter.bytesOf(attribution);
     const exceedsBytesMax = bytes > Math.min(query.bytesMax, RESULT_BYTES_MAX);
     const isAtLimit = count >= Math.max(1, query.limit);
     const hasNoRoom = exceedsBytesMax && count > 0;
@@ -116,12 +122,29 @@ export function runHistory(
       break;
     }
     writer.bytes32(record.whole);
+    attributions.add(revision, attribution);
     count += 1;
     slice.spend(1);
     slice.recordProgress();
   }
-  writer.patchU32(countAt, count);
   writer.u64(resumeBelow);
+  attributions.finish(writer, countAt, count);
+}
+
+/**
+ * The version that was current at `oldest` has outlived its change, which only some replicas still
+ * store. Its author is known only if it was written by a restore from files.
+ */
+function attributionOf(
+  store: OrderedStore,
+  revision: Revision,
+  oldest: Revision,
+): Uint8Array | undefined {
+  if (revision > oldest) return lookUpAttribution(store, revision);
+  if (revision !== restoreRevisionOf(store)) return undefined;
+  const writer = new ByteWriter();
+  writeAttribution(writer, ownAttribution('restore'));
+  return writer.finish();
 }
 
 /**

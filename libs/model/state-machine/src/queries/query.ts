@@ -429,7 +429,7 @@ export function runQuery(
   writer.u8(QueryKind[query.kind]);
   switch (query.kind) {
     case 'history':
-      return runHistory(store, query, state.watermark, new Slice(isTimeUp), writer);
+      return runHistory(store, query, state, new Slice(isTimeUp), writer);
     case 'changes':
       return runChanges(
         { store, surveys: keyspace.rangeSurveys },

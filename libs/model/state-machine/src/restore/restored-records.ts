@@ -86,6 +86,11 @@ export function withRestoredRecords(store: OrderedStore): OrderedStore {
   return restore === undefined ? store : new RestoredRecords(store, restore);
 }
 
+/** The revision of the last restore from files, if there was one. */
+export function restoreRevisionOf(store: OrderedStore): Revision | undefined {
+  return readRestore(store)?.revision;
+}
+
 function readRestore(store: OrderedStore): Restore | undefined {
   const revisionIn = (key: Uint8Array) =>
     decodeIfPresent(store.get(key), (reader) => revision(reader.u64()));

@@ -49,7 +49,8 @@ describe('a batch', () => {
     const machine = indexed();
     const outcomes = machine.run(heavyPuts(9));
     expect(outcomes.findIndex(isDeferred)).toBe(7);
-    expect([keysOf(machine), machine.machine.lastEntryWork]).toEqual([7, 4_210_850]);
+    // The author of each put takes 12 bytes.
+    expect([keysOf(machine), machine.machine.lastEntryWork]).toEqual([7, 4_210_850 + 7 * 12]);
     expect(machine.entryBytesMax).toBeLessThan(machine.machine.lastEntryWork);
   });
 

@@ -25,9 +25,13 @@
  *   3. Items beyond an entry's work limit become the backlog, which later entries finish without a
  *      gateway. Mirror commands wait for the backlog, so no promotion comes between the parts of a
  *      revision.
+ *   4. A revision keeps the author and message that it has at the source. A full copy is the
+ *      store's own work.
  */
 import {
   after,
+  type Attribution,
+  AUTHORS_LEVEL,
   changeDefinition,
   decodeMirrorItems,
   type DefinitionChange,
@@ -41,6 +45,7 @@ import {
   type MirrorItem,
   type MirrorState,
   type Outcome,
+  ownAttribution,
   RejectCode,
   rejected,
   setAccess,
@@ -49,7 +54,7 @@ import {
   type Write,
   type WriteType,
 } from '@kvstore/state-machine';
-import { assertNever, compareBytes, DecodeError } from '@kvstore/std';
+import { assertNever, compareBytes, DecodeError, type Revision } from '@kvstore/std';
 import {
   addChunk,
   applyChanges,
@@ -77,6 +82,8 @@ const OWN_COMMAND_FIELDS = {
   digest: 0,
 } as const;
 
+const REPLICATION = ownAttribution('replication');
+
 /** The work limit is reached. The item stays in the backlog, and a later entry finishes it. */
 const UNFINISHED = Symbol('unfinished');
 /**
@@ -97,7 +104,7 @@ export function applyMirrorStep(
     const detail = `the mirror is at step ${state.step} of turn ${state.turn}`;
     return rejected(RejectCode.conditionFailed, revision, detail);
   }
-  const decoded = tryDecodeItems(items);
+  const decoded = tryDecodeItems(items, keyspace.featureLevel);
   if (decoded === undefined) return refuseStep(keyspace, 'items that cannot be decoded');
   const outcome = new StepApplier(keyspace).apply({ pending: [], items: decoded });
   if (outcome.kind !== 'rejected')
@@ -148,7 +155,7 @@ class StepApplier {
   apply({ pending, items }: Backlog): Outcome {
     const mirror = this.#keyspace.featureTable(MirrorTable);
     this.#pending = [...pending];
-    const invalidReason = this.#applyItems(items);
+    const invalidReason = this.#keyspace.attributor.as(REPLICATION, () => this.#applyItems(items));
     mirror.update({ cursor: this.#cursor });
     return invalidReason === undefined ? this.#outcome : refuseStep(this.#keyspace, invalidReason);
   }
@@ -200,12 +207,10 @@ class StepApplier {
         return 'items that cannot be decoded';
       case 'chunk':
         return addChunk(keyspace, item.namespace, item.bytes);
-      case 'commit': {
-        if (copy !== undefined || item.revision <= this.#cursor) return 'a revision out of order';
-        const stopReason = this.#writeChanges();
-        if (stopReason === undefined) this.#cursor = item.revision;
-        return stopReason;
-      }
+      case 'commit':
+        return this.#commit(item.revision, undefined);
+      case 'attributed-commit':
+        return this.#commit(item.revision, item.attribution);
       case 'copy':
         this.#pending = [];
         discardIncompleteRevision(keyspace);
@@ -267,6 +272,14 @@ class StepApplier {
     }
   }
 
+  #commit(revision: Revision, attribution: Attribution | undefined): StopReason {
+    const { copy } = this.#keyspace.featureTable(MirrorTable).state;
+    if (copy !== undefined || revision <= this.#cursor) return 'a revision out of order';
+    const stopReason = this.#keyspace.attributor.as(attribution, () => this.#writeChanges());
+    if (stopReason === undefined) this.#cursor = revision;
+    return stopReason;
+  }
+
   #runCommand<Command extends Write>(
     type: WriteType<Command>,
     command: Command,
@@ -326,9 +339,16 @@ class StepApplier {
   }
 }
 
-function tryDecodeItems(bytes: Uint8Array): readonly MirrorItem[] | undefined {
+function tryDecodeItems(
+  bytes: Uint8Array,
+  featureLevel: number,
+): readonly MirrorItem[] | undefined {
   try {
-    return decodeMirrorItems(bytes);
+    const items = decodeMirrorItems(bytes);
+    // The builds of lower levels cannot decode this kind.
+    const isTooNew =
+      featureLevel < AUTHORS_LEVEL && items.some(({ kind }) => kind === 'attributed-commit');
+    return isTooNew ? undefined : items;
   } catch (error) {
     if (error instanceof DecodeError) return undefined;
     throw error;

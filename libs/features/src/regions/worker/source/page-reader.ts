@@ -19,7 +19,12 @@
  * full copy omits them, and a later write of one is sent as a deletion.
  */
 import { failure, FailureException, Limits } from '@kvstore/contract';
-import { type Change, type ChangesResult, type StoredRecord } from '@kvstore/state-machine';
+import {
+  type Attribution,
+  type Change,
+  type ChangesResult,
+  type StoredRecord,
+} from '@kvstore/state-machine';
 import { encodeUtf8, type Revision, sharesPrefix } from '@kvstore/std';
 import { Parts } from '../mirror/parts.ts';
 import { COPY_END_PLACE, type Position } from '../mirror/position.ts';
@@ -69,8 +74,17 @@ export class PageReader {
    * previous page may have ended with such changes.
    */
   #needsCommitItem = true;
+  readonly #sendsAuthors: boolean;
+  /** That of the changes that the next 'commit' item completes. */
+  #attribution: Attribution | undefined;
 
-  constructor(client: MirrorClient, { namespace, prefix }: Range, room: PageReservation) {
+  constructor(
+    client: MirrorClient,
+    { namespace, prefix }: Range,
+    room: PageReservation,
+    { sendsAuthors = false } = {},
+  ) {
+    this.#sendsAuthors = sendsAuthors;
     this.#reservation = room;
     this.#client = client;
     this.#namespace = namespace;
@@ -131,7 +145,11 @@ export class PageReader {
   async #readChanges(from: Position): Promise<Position> {
     const result = await this.#fetchChanges(from);
     if (result === undefined) return from;
-    const bytes = Math.min(READ_BYTES_MAX, inlineBytesOf(result.changes));
+    const attributions = this.#sendsAuthors ? result.attributions : undefined;
+    const bytes = Math.min(
+      READ_BYTES_MAX,
+      inlineBytesOf(result.changes) + (attributions?.bytes ?? 0),
+    );
     if (!this.#reservation.tryReserve(this.parts.bytes + bytes)) return from;
     // `revision` is the revision being read, whereas a `Position` names the complete one before it.
     // `chunk` can be above 0 only for the first change, if the previous page ended within its
@@ -149,6 +167,7 @@ export class PageReader {
       const beginsRevision = taken === 0;
       if (this.#isInRange(change)) {
         if (beginsRevision) this.#addCommitItem(lastComplete);
+        this.#attribution = attributions?.storedWith(modRevision);
         const nextChunk = await this.#addChange(change, chunk);
         if (nextChunk !== undefined) {
           // The page has filled up within a large value.
@@ -177,7 +196,13 @@ export class PageReader {
 
   #addCommitItem(revision: Revision): void {
     if (revision <= this.#lastReportedRevision) return;
-    this.parts.add({ kind: 'commit', revision });
+    const attribution = this.#attribution;
+    this.parts.add(
+      attribution === undefined
+        ? { kind: 'commit', revision }
+        : { kind: 'attributed-commit', revision, attribution },
+    );
+    this.#attribution = undefined;
     this.#lastReportedRevision = revision;
     this.#needsCommitItem = false;
   }

@@ -247,6 +247,12 @@ export class GuardedClient implements KvCluster, ShareHolder {
     return this.#history.refusalAt(revision, () => needsOfQuery(query, this.definitionKinds));
   }
 
+  /** Whether the caller may see who changed a query's keys, and why, by the cached rules. */
+  maySeeAuthors(query: Query): boolean {
+    if (this.#authorizer.standing.kind === 'failure') return false;
+    return !this.#history.isLimited(() => needsOfQuery(query, this.definitionKinds));
+  }
+
   /** Checks the permission `cluster:write`. */
   refusalOfClusterWrite(timeoutMs: number): Promise<Failure | undefined> {
     return this.#authorizer.authorizeByLatestRules(needsOfClusterWrite, undefined, timeoutMs);

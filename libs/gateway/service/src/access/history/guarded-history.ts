@@ -6,6 +6,8 @@
  * An answer is checked after it was read. By then the gateway has the rules that were in force at
  * the read, and knows that the revision exists.
  *
+ * Such a caller also sees no authors or messages, however recent they are.
+ *
  * Invariant: such a caller gets no value that was replaced more than two minutes before its request.
  * A watch is one request, so its own reads are not checked again (`isWithinWatch`).
  */
@@ -19,9 +21,12 @@ import {
 } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import {
+  type ChangesResult,
   flattenBranch,
   type HistoryQuery,
+  type HistoryResult,
   type Query,
+  type ResultOf,
   type WriteRequest,
 } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
@@ -99,12 +104,14 @@ export class GuardedHistory {
   ): Promise<QueryAnswer<Asked>> {
     if (query.kind === 'history') {
       if (!this.isLimited(needs)) return answer;
-      const versions = answer as Answered<HistoryQuery>;
+      const versions = withoutAuthors(answer) as Answered<HistoryQuery>;
       return (await this.#recentVersions(query, versions, timeoutMs)) as QueryAnswer<Asked>;
     }
     const revision = revisionReadBy(query);
     if (revision === undefined) return answer;
-    return (await this.refusalAt(revision, needs, answer.revision)) ?? answer;
+    const hidesAuthors = query.kind === 'changes' && this.isLimited(needs);
+    const refusal = await this.refusalAt(revision, needs, answer.revision);
+    return refusal ?? (hidesAuthors ? withoutAuthors(answer) : answer);
   }
 
   /**
@@ -179,6 +186,11 @@ export class GuardedHistory {
     const detail = `For ${this.#authorizer.caller.principal}, history ends two minutes ago, at revision ${oldest}. To read further back, it needs the permission kvstore:history for these keys`;
     return failure('REVISION_COMPACTED', detail, { extra: { oldest } });
   }
+}
+
+function withoutAuthors<Asked extends Query>(answer: Answered<Asked>): Answered<Asked> {
+  const result = answer.result as HistoryResult | ChangesResult;
+  return { ...answer, result: { ...result, attributions: undefined } as ResultOf<Asked> };
 }
 
 /** The revision whose keys a query reads, or after which it reads changes. Undefined for the present. */

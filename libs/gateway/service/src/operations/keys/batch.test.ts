@@ -72,7 +72,10 @@ describe('a batch with in_order', () => {
     const client = { refusalOfIdempotencyKey: () => undefined };
     const context = { kv: { put }, client, timeoutMs: 60_000 } as unknown as OperationContext;
     const entries = Array.from({ length: 5 }, () => ENTRY);
-    await batchPut({ namespace: '', entries, idempotency_key: '', in_order: true }, context);
+    await batchPut(
+      { namespace: '', entries, idempotency_key: '', in_order: true, message: '' },
+      context,
+    );
     return steps.join(' ');
   }
 

@@ -19,7 +19,7 @@ import {
 import type { Revision } from '@kvstore/std';
 import { EntryReads } from '../../answers/counted-reads.ts';
 import { existsAt } from '../../kv/current-point.ts';
-import { checkIdempotencyKey } from '../../kv/kv-input.ts';
+import { checkIdempotencyKey, checkMessage } from '../../kv/kv-input.ts';
 import { entryOf } from '../entry.ts';
 import {
   bytesOf,
@@ -34,6 +34,8 @@ import type { DeleteInput, Handler, OperationContext } from '../operation.ts';
 import { TimeLeft } from '../time-left.ts';
 
 type DeleteCommand = DeleteInput['command'];
+/** The fields that all writes of a batch share. */
+type Origin = Pick<DeleteCommand, 'namespace' | 'principal' | 'message'>;
 type ItemResult = Draft<BatchPutResult> & { readonly status: string };
 
 /** The number of keys that are read concurrently. Limits how many values are loaded into memory at once. */
@@ -49,7 +51,7 @@ export const batchPut: Handler<'BatchPut'> = async (request, context) => {
   const { entries, idempotency_key: idempotencyKey, in_order: isInOrder } = request;
   checkBatch(entries, idempotencyKey);
   orThrow(context.client.refusalOfIdempotencyKey(idempotencyKey));
-  const namespace = validatedNamespace(request);
+  const origin = originOf(request, principal);
   const summary = new BatchSummary();
   // Convert all entries before the first write: one of them may make the whole request invalid.
   // `summary` doubles as `partOf`: an object by which the gateway groups the writes of a request.
@@ -57,9 +59,9 @@ export const batchPut: Handler<'BatchPut'> = async (request, context) => {
     const ownKey = partKey(idempotencyKey, n);
     // Writes in order can stop anywhere, so a rate limit admits each by itself, and no debt arises.
     const partOf = isInOrder ? {} : summary;
-    if (!entry.delete) return putOf(entry, namespace, principal, ownKey, partOf);
+    if (!entry.delete) return putOf(entry, origin, ownKey, partOf);
     checkDeleteEntry(entry, n, isInOrder);
-    return deleteOf(entry.key, namespace, principal, ownKey, partOf);
+    return deleteOf(entry.key, origin, ownKey, partOf);
   });
   const write = (n: number, ms: number): Promise<ItemResult> => {
     const { key } = entries[n] as BatchPutEntry;
@@ -145,8 +147,7 @@ function checkDeleteEntry(entry: BatchPutEntry, n: number, isInOrder: boolean): 
  */
 function putOf(
   entry: BatchPutEntry,
-  namespace: string,
-  principal: string,
+  { namespace, principal, message }: Origin,
   idempotencyKey: string | undefined,
   partOf: object,
 ): PutRequest {
@@ -164,6 +165,7 @@ function putOf(
     conditions,
     principal,
     idempotencyKey,
+    message,
     value,
     contentType,
     tags,
@@ -176,13 +178,21 @@ function putOf(
 
 function deleteOf(
   key: string,
-  namespace: string,
-  principal: string,
+  { namespace, principal, message }: Origin,
   idempotencyKey: string | undefined,
   partOf: object,
 ): DeleteCommand {
   const kind = 'delete';
-  return { kind, namespace, key: bytesOf(key), conditions: [], principal, idempotencyKey, partOf };
+  return {
+    kind,
+    namespace,
+    key: bytesOf(key),
+    conditions: [],
+    principal,
+    idempotencyKey,
+    message,
+    partOf,
+  };
 }
 
 export const batchDelete: Handler<'BatchDelete'> = async (request, context) => {
@@ -190,11 +200,11 @@ export const batchDelete: Handler<'BatchDelete'> = async (request, context) => {
   const { keys, idempotency_key: idempotencyKey } = request;
   checkBatch(keys, idempotencyKey);
   orThrow(context.client.refusalOfIdempotencyKey(idempotencyKey));
-  const namespace = validatedNamespace(request);
+  const origin = originOf(request, principal);
   const summary = new BatchSummary();
   const results = await Promise.all(
     keys.map(async (key, n) => {
-      const command = deleteOf(key, namespace, principal, partKey(idempotencyKey, n), summary);
+      const command = deleteOf(key, origin, partKey(idempotencyKey, n), summary);
       return deleteItem(key, command, context, timeoutMs, summary);
     }),
   );
@@ -258,6 +268,15 @@ export const batchGet: Handler<'BatchGet'> = async (request, context) => {
   if (point === undefined || isFailure(reply) || !knowsStoreRevision) return reply;
   return { results, revision: point.revision, log_time: point.logTime };
 };
+
+function originOf(
+  request: { readonly namespace: string; readonly message: string },
+  principal: string,
+): Origin {
+  const message = request.message || undefined;
+  orThrow(checkMessage(message));
+  return { namespace: validatedNamespace(request), principal, message };
+}
 
 function checkBatch(items: readonly unknown[], idempotencyKey: string): void {
   const { batchItemsMax: max } = Limits;

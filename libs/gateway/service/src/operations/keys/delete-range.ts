@@ -35,6 +35,7 @@ export const deleteRange: Handler<'DeleteRange'> = async (request, context) => {
       kind: 'delete-range',
       namespace: namespaceOf(request),
       principal,
+      message: request.message || undefined,
       idempotencyKey: partKey(request.idempotency_key, totals.steps),
       from: next,
       to,

@@ -34,14 +34,16 @@ export const history: Handler<'History'> = async (request, { client, memory, tim
   do {
     const { limit, bytesMax } = room;
     const query = { kind: 'history', namespace, key, below, limit, bytesMax } as const;
-    const page: HistoryResult = await run.askReservingMemory(query, memory, footprint);
+    const page: HistoryResult = await run.askReservingMemory(query, memory, footprintOfPage);
     for (const version of page.versions) {
       const isValue = version.kind === 'value';
       room.countEntry(key, isValue ? version : undefined);
-      entries.push(
-        isValue ? entryOf(namespace, request.key, version) : removal(request.key, version),
-      );
+      const entry = isValue
+        ? entryOf(namespace, request.key, version)
+        : removal(request.key, version);
+      entries.push({ ...entry, ...page.attributions?.of(version) });
     }
+    room.bytesMax -= page.attributions?.bytes ?? 0;
     ({ oldest, resumeBelow: below } = page);
   } while (below !== undefined && !room.isFull);
   return {
@@ -51,6 +53,10 @@ export const history: Handler<'History'> = async (request, { client, memory, tim
     revision: run.revision,
   };
 };
+
+function footprintOfPage({ versions, attributions }: HistoryResult): number {
+  return footprint(versions) + (attributions?.bytes ?? 0);
+}
 
 /** The cursor of a page that begins with the version before `revision`. */
 export function historyCursor(request: HistoryRequest, revision: number): string {

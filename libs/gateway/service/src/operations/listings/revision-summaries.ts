@@ -1,7 +1,12 @@
 /** Groups changes by their revision, without their values, and within bounds for each revision. */
 import type { KeyChange } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
-import { type Change, writtenAt } from '@kvstore/state-machine';
+import {
+  type Attribution,
+  type Attributions,
+  type Change,
+  writtenAt,
+} from '@kvstore/state-machine';
 import { decodeKey } from '../entry.ts';
 
 const KEY_BYTES_MAX = 256 * 1024;
@@ -9,7 +14,7 @@ const KEY_BYTES_MAX = 256 * 1024;
 const ITEM_BYTES = 64;
 
 export interface RevisionSummary {
-  readonly message: {
+  readonly message: Partial<Attribution> & {
     readonly revision: number;
     readonly time: number;
     readonly changes: KeyChange[];
@@ -26,14 +31,24 @@ export class RevisionSummaries {
   bytes = 0;
 
   /** Changes must come in the order of their revisions. */
-  add({ key, record }: Change): void {
+  add({ key, record }: Change, attributions: Attributions | undefined): void {
     const revision = record.modRevision;
     let summary = this.all.at(-1);
     if (summary?.message.revision !== revision) {
-      const message = { revision, time: writtenAt(record), changes: [], change_count: 0 };
+      const attribution = attributions?.of(record);
+      const message = {
+        revision,
+        time: writtenAt(record),
+        ...attribution,
+        changes: [],
+        change_count: 0,
+      };
       summary = { message, bytes: 0, keyBytes: 0 };
       this.all.push(summary);
-      this.#count(summary, ITEM_BYTES);
+      this.#count(
+        summary,
+        ITEM_BYTES + Buffer.byteLength(`${message.author ?? ''}${message.message ?? ''}`),
+      );
     }
     const { message } = summary;
     message.change_count += 1;

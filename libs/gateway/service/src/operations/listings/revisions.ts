@@ -125,7 +125,7 @@ class FolderChanges {
     while (at.revision <= last) {
       const page = await this.#page(at);
       for (const change of page?.changes ?? [])
-        if (change.record.modRevision <= last) found.add(change);
+        if (change.record.modRevision <= last) found.add(change, page?.attributions);
       at = page?.next ?? at;
       const exceedsRoom = found.all.length > room.limit || found.bytes > room.bytes;
       if (page === undefined || (exceedsRoom && at.revision < last)) {

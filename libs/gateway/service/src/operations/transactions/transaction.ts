@@ -36,6 +36,7 @@ export const transaction: Handler<'Transaction'> = async (request, context) => {
     kind: 'transaction' as const,
     namespace: namespaceOf(request),
     principal,
+    message: request.message || undefined,
     idempotencyKey: request.idempotency_key || undefined,
     ranges: ranges.length === 0 ? undefined : ranges.map(rangeConditionOf),
     compares: isBranching ? request.compare.map(compareOf) : conditions.map((each) => each.compare),
