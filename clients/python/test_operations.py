@@ -77,6 +77,27 @@ class Operations(unittest.TestCase):
         self.assertTrue([entry.value for entry in versions] == values[::-1])
         self.assertEqual(len(list(self.kv.history('a/b', limit=2))), 2)
 
+    def test_every_write_stores_its_message(self):
+        kv = self.kv
+        writes = [
+            lambda message: kv.put('a', {'n': 1}, message=message),
+            lambda message: kv.patch('a', {'n': 2}, message=message),
+            lambda message: kv.update('a', lambda _: 1, message=message),
+            lambda message: kv.increment('a', message=message),
+            lambda message: kv.expire('a', 600, message=message),
+            lambda message: kv.delete('a', message=message),
+            lambda message: kv.put_many({'a': 1}, message=message),
+            lambda message: kv.delete_many(['a'], message=message),
+            lambda message: kv.put('a', 'x' * 400_000, message=message),
+            lambda message: kv.delete_range('a', message=message),
+        ]
+        messages = [f'{n} & ü+' for n in range(len(writes))]
+        for write, message in zip(writes, messages):
+            write(message)
+        self.assertEqual([entry.message for entry in kv.history('a')], messages[::-1])
+        with self.assertFails('INVALID_ARGUMENT'):
+            kv.put('a', 1, message='ü' * 513)
+
     def test_update_loses_no_change(self):
         def append(number):
             return self.kv.update('a', lambda numbers: numbers.append(number) or numbers, default=empty)

@@ -37,6 +37,7 @@ type Client struct {
 	gateways    *gateways
 	namespace   string
 	consistency kvstorepb.Consistency
+	message     string
 }
 
 type gateways struct {
@@ -107,12 +108,24 @@ func (c *Client) Close() error {
 
 // Namespace is the same store with other keys. The empty name is that of the namespace "default", as in gRPC.
 func (c *Client) Namespace(name string) *Client {
-	return &Client{gateways: c.gateways, namespace: name, consistency: c.consistency}
+	client := *c
+	client.namespace = name
+	return &client
 }
 
 // Eventual is the same client, whose reads and watches accept stale data. A standby serves no others.
 func (c *Client) Eventual() *Client {
-	return &Client{gateways: c.gateways, namespace: c.namespace, consistency: kvstorepb.Consistency_EVENTUAL}
+	client := *c
+	client.consistency = kvstorepb.Consistency_EVENTUAL
+	return &client
+}
+
+// WithMessage is the same client, whose puts, deletes and transactions store a message of up to 1,024 bytes with their
+// revisions. History shows it.
+func (c *Client) WithMessage(message string) *Client {
+	client := *c
+	client.message = message
+	return &client
 }
 
 // API has every operation of the store, without retries.
@@ -136,6 +149,7 @@ func (c *Client) Put(ctx context.Context, key string, value interface{}, options
 		Tags:           write.tags,
 		Conditions:     write.conditions(),
 		IdempotencyKey: onceWithin(ctx),
+		Message:        c.message,
 	}
 	if seconds := len(write.value) / bytesPerSecond; seconds > 0 {
 		if _, has := ctx.Deadline(); !has {
@@ -170,6 +184,7 @@ func (c *Client) Delete(ctx context.Context, key string) error {
 		Namespace:      c.namespace,
 		Key:            key,
 		IdempotencyKey: onceWithin(ctx),
+		Message:        c.message,
 	}
 	return c.call(ctx, true, func(ctx context.Context, api kvstorepb.KVStoreClient) error {
 		_, err := api.Delete(ctx, request)

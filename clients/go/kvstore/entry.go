@@ -23,7 +23,7 @@ type Entry struct {
 	Revision uint64
 	// ExpiresAt is zero when the key does not expire.
 	ExpiresAt time.Time
-	// Omitted is only set in a watch: the size of a large value that was replaced, and dropped from history, before it could be
+	// Omitted is only set in a history or a watch. In a watch, it is the size of a large value that was replaced, and dropped from history, before it could be
 	// read. Value is nil then.
 	Omitted uint64
 }

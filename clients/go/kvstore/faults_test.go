@@ -193,4 +193,7 @@ func TestChangedOperationIsNotSentToAnOlderGateway(t *testing.T) {
 	if !errors.Is(err, errInvalid) {
 		t.Error(err)
 	}
+	if err := client.WithMessage("why").Put(ctx, "a", 2); !errors.Is(err, errInvalid) {
+		t.Error(err)
+	}
 }

@@ -26,11 +26,11 @@ var changedOperations = map[string]bool{
 	"UserSet":          true,
 }
 
-// guardedConnection does not send a changed operation to an older gateway.
+// guardedConnection does not send a changed operation to an older gateway, nor a write with a message, which it would drop.
 type guardedConnection struct{ grpc.ClientConnInterface }
 
 func (c guardedConnection) Invoke(ctx context.Context, method string, request, reply interface{}, options ...grpc.CallOption) error {
-	if operation := path.Base(method); changedOperations[operation] {
+	if operation := path.Base(method); changedOperations[operation] || hasMessage(request) {
 		var trailer metadata.MD
 		health := grpc_health_v1.NewHealthClient(c.ClientConnInterface)
 		if _, err := health.Check(ctx, &grpc_health_v1.HealthCheckRequest{}, grpc.Trailer(&trailer)); err != nil {
@@ -41,4 +41,9 @@ func (c guardedConnection) Invoke(ctx context.Context, method string, request, r
 		}
 	}
 	return c.ClientConnInterface.Invoke(ctx, method, request, reply, options...)
+}
+
+func hasMessage(request interface{}) bool {
+	write, takesMessage := request.(interface{ GetMessage() string })
+	return takesMessage && write.GetMessage() != ""
 }

@@ -59,6 +59,7 @@ func (t *Transaction) Commit(ctx context.Context) error {
 		Namespace:      t.client.namespace,
 		Operations:     t.operations,
 		IdempotencyKey: onceWithin(ctx),
+		Message:        t.client.message,
 	}
 	return t.client.call(ctx, true, func(ctx context.Context, api kvstorepb.KVStoreClient) error {
 		_, err := api.Transaction(ctx, request)

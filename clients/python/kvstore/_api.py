@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 from typing import Any, Callable, Mapping, Optional
 from urllib.parse import quote, urlencode
 
+from ._checks import check_message
 from ._entry import Entry, parse_entry
 from ._errors import KvError
 from ._gateways import Gateways, Token
@@ -27,6 +28,8 @@ class Api:
     waits_for_limit: bool = False
     # Whether large values are fetched with `eventual`, as a standby requires. Their version is checked either way.
     reads_copy: bool = False
+    # Sent with each write.
+    message: Optional[str] = None
 
     def retries(self) -> Retries:
         return Retries(self.timeout, self.waits_for_limit)
@@ -42,7 +45,8 @@ class Api:
     ) -> Any:
         """A request with its parameters in the URL. Those that are None are left out, also `namespace`."""
         once = {} if method in ('GET', 'POST') else self._idempotency_key()
-        return self._ask(method, path, query or {}, {**(headers or {}), **once}, data, _parse)[1]
+        query = {**(query or {}), 'message': self.message if once else None}
+        return self._ask(method, path, query, {**(headers or {}), **once}, data, _parse)[1]
 
     def post(
         self,
@@ -55,9 +59,12 @@ class Api:
         read: Callable[[bytes], Any] = json.loads,
     ) -> Any:
         """A request with its parameters in a JSON body. `once`: it is a write that must not be applied twice."""
-        body = json.dumps(_given({'namespace': self.namespace, **fields})).encode()
+        body = json.dumps(_given({'namespace': self.namespace, 'message': self.message if once else None, **fields})).encode()
         headers = {'content-type': 'application/json', **(self._idempotency_key() if once else {})}
         return self.gateways.ask('POST', path, headers, body, self.token, retries or self.retries(), read, waits)[1]
+
+    def with_message(self, message: Optional[str]) -> Api:
+        return self if message is None else replace(self, message=check_message(message))
 
     def for_read(self, consistency: Optional[str], revision: Optional[int] = None) -> Api:
         return replace(self, reads_copy=True) if consistency == 'eventual' or revision is not None else self

@@ -10,6 +10,8 @@ from ._errors import invalid
 
 ReadTime = Union[datetime, str]
 
+_MESSAGE_BYTES_MAX = 1024
+
 
 class _NoPrefix(str):
     """The default of a prefix, which can be told apart from an empty one that was passed."""
@@ -22,6 +24,15 @@ def check_text(what: str, value: Any) -> str:
     if not isinstance(value, str):
         raise invalid(f'{what} must be a str, not {type(value).__name__}')
     return value
+
+
+def check_message(message: Optional[str]) -> Optional[str]:
+    if message is None:
+        return None
+    size = len(check_text('message', message).encode())
+    if size > _MESSAGE_BYTES_MAX:
+        raise invalid(f'the message has {size} bytes: shorten it to {_MESSAGE_BYTES_MAX}')
+    return message or None
 
 
 def check_count(name: str, value: Any) -> Optional[int]:

@@ -14,7 +14,17 @@ from ._api import Api, escape
 from ._backoff import backoff
 from ._batch import ITEMS_MAX, run_batch
 from ._bulk_write import BulkWrite, batches
-from ._checks import NO_PREFIX, ReadTime, check_count, check_deleted_range, check_keys, check_range, check_text, check_time
+from ._checks import (
+    NO_PREFIX,
+    ReadTime,
+    check_count,
+    check_deleted_range,
+    check_keys,
+    check_message,
+    check_range,
+    check_text,
+    check_time,
+)
 from ._counter import Counter
 from ._entry import SMALL_MAX, Entry, encode_value, kept_format, put_fields, value_fields
 from ._errors import KvError, invalid
@@ -121,17 +131,20 @@ class KvClient:
         if_revision: Optional[int] = None,
         lease: Optional[int] = None,
         content_type: Optional[str] = None,
+        message: Optional[str] = None,
     ) -> int:
         """Returns the revision. A value has at most 16 MiB.
 
         The options are those of `Transaction.put`. `ttl='keep'` leaves the time to live or the lease that the key has.
+        `message`, which every write takes, is stored with the revision and shown by `history`. It has at most 1,024 bytes.
         """
         data, kind = encode_value(value, content_type)
         if ttl == 'keep' or len(data) > SMALL_MAX:
             self._check_put(key, lease)
-            return put_alone(self._api, key, data, {'content-type': kind}, ttl, tags, if_revision, lease)
+            return put_alone(self._api.with_message(message), key, data, {'content-type': kind}, ttl, tags, if_revision, lease)
         change = self.transaction()
-        return change.put(key, data, ttl=ttl, tags=tags, if_revision=if_revision, lease=lease, content_type=kind).commit()
+        change.put(key, data, ttl=ttl, tags=tags, if_revision=if_revision, lease=lease, content_type=kind)
+        return change.commit(message=message)
 
     def put_many(
         self,
@@ -140,6 +153,7 @@ class KvClient:
         ttl: Optional[int] = None,
         tags: Optional[Mapping[str, str]] = None,
         lease: Optional[int] = None,
+        message: Optional[str] = None,
     ) -> List[int]:
         """Writes any number of keys in few requests, and returns their revisions. It is not atomic: a transaction is."""
         if not isinstance(values, Mapping):
@@ -153,7 +167,7 @@ class KvClient:
             for key, (data, kind) in encoded.items()
             if len(data) <= SMALL_MAX
         )
-        write = BulkWrite(self._api)
+        write = BulkWrite(self._api.with_message(message))
         revisions = {each['key']: each['mod_revision'] for batch in batches(small) for each in write.batch('put', batch)}
         return [
             revisions.get(key)
@@ -169,6 +183,7 @@ class KvClient:
         default: Any = None,
         ttl: Optional[int] = None,
         tags: Optional[Mapping[str, str]] = None,
+        message: Optional[str] = None,
     ) -> Optional[int]:
         """Replaces the value by `change(value)`, and returns the revision. A missing key has a copy of `default`.
 
@@ -178,6 +193,7 @@ class KvClient:
         if not callable(change):
             raise invalid(f'change must be a function, not {type(change).__name__}')
         put_fields(ttl, tags, None)
+        check_message(message)
         ends_at = time.monotonic() + self._api.timeout
         pauses = backoff(0.001, _CONFLICT_PAUSE_MAX)
         while True:
@@ -188,57 +204,62 @@ class KvClient:
                 return None
             try:
                 if entry is None:
-                    return self.put(key, value, ttl=ttl, tags=tags, if_revision=0)
-                return self._replace(entry, value, ttl, entry.tags if tags is None else tags)
+                    return self.put(key, value, ttl=ttl, tags=tags, if_revision=0, message=message)
+                return self._replace(entry, value, ttl, entry.tags if tags is None else tags, message)
             except KvError as error:
                 if error.reason != 'mismatch' or time.monotonic() >= ends_at:
                     raise
             time.sleep(random.uniform(0, next(pauses)))
 
-    def patch(self, key: str, members: Mapping[str, Any], *, if_revision: Optional[int] = None) -> int:
+    def patch(
+        self, key: str, members: Mapping[str, Any], *, if_revision: Optional[int] = None, message: Optional[str] = None
+    ) -> int:
         """Applies a JSON merge patch, in which None removes a member, and returns the revision. The key must exist."""
         if not isinstance(members, Mapping):
             raise invalid(f'a patch must be a mapping, not {type(members).__name__}')
         data, _ = encode_value(dict(members))
         headers = {'content-type': 'application/merge-patch+json', **_precondition(if_revision)}
         path = f"/keys/{escape(check_text('a key', key))}"
-        return int(self._api.call('PATCH', path, headers=headers, data=data)['revision'])
+        return int(self._api.with_message(message).call('PATCH', path, headers=headers, data=data)['revision'])
 
-    def delete(self, key: str, *, if_revision: Optional[int] = None) -> bool:
+    def delete(self, key: str, *, if_revision: Optional[int] = None, message: Optional[str] = None) -> bool:
         """Whether it was there."""
         change = self.transaction().delete(key, if_revision=if_revision)
-        change.commit()
+        change.commit(message=message)
         return bool(change.results[0])
 
-    def delete_many(self, keys: Iterable[str]) -> List[bool]:
+    def delete_many(self, keys: Iterable[str], *, message: Optional[str] = None) -> List[bool]:
         """Whether each was there. It is not atomic."""
-        write = BulkWrite(self._api)
+        write = BulkWrite(self._api.with_message(message))
         return [each['existed'] for batch in batches(check_keys('delete', keys)) for each in write.batch('delete', batch)]
 
-    def delete_range(self, prefix: str = NO_PREFIX, *, start: Optional[str] = None, end: Optional[str] = None) -> int:
+    def delete_range(
+        self, prefix: str = NO_PREFIX, *, start: Optional[str] = None, end: Optional[str] = None, message: Optional[str] = None
+    ) -> int:
         """How many keys there were. It needs a prefix or a bound. More than 1,000 keys are deleted in several steps."""
-        return int(self._api.call('DELETE', '/keys', check_deleted_range(prefix, start, end))['deleted'])
+        return int(self._api.with_message(message).call('DELETE', '/keys', check_deleted_range(prefix, start, end))['deleted'])
 
-    def increment(self, key: str, by: int = 1, *, ttl: Optional[int] = None) -> int:
+    def increment(self, key: str, by: int = 1, *, ttl: Optional[int] = None, message: Optional[str] = None) -> int:
         """Adds to an integer, which a missing key has as 0, and returns the sum. The key is then JSON.
 
         `ttl` applies only if this creates the key.
         """
         change = self.transaction().increment(key, by, ttl=ttl)
-        change.commit()
+        change.commit(message=message)
         return int(change.results[0])
 
     def counter(self, key: str) -> Counter:
         """The key as an integer, whether it is stored as text or as JSON."""
         return Counter(self, key)
 
-    def expire(self, key: str, ttl: Optional[int]) -> bool:
+    def expire(self, key: str, ttl: Optional[int], *, message: Optional[str] = None) -> bool:
         """Sets the time to live, from now on; None: the key does not expire. False when there is no such key."""
         seconds = check_count('ttl', ttl)
         if seconds == 0:
             # Other stores delete the key then.
             raise invalid('0 is not a valid time to live here: remove the expiry (None), or delete the key')
-        return self._call_for_key('PATCH', key, {'ttl': f'{seconds}s' if seconds else 'none'}, {}) is not None
+        query = {'ttl': f'{seconds}s' if seconds else 'none'}
+        return self._call_for_key('PATCH', key, query, {}, message) is not None
 
     def list(
         self,
@@ -352,16 +373,19 @@ class KvClient:
                 f"give the lock a name of its own, such as {'locks/' + entry.key!r}"
             )
 
-    def _replace(self, entry: Entry, value: Any, ttl: Optional[int], tags: Mapping[str, str]) -> int:
+    def _replace(self, entry: Entry, value: Any, ttl: Optional[int], tags: Mapping[str, str], message: Optional[str]) -> int:
         kind, coding = kept_format(entry, value)
         data, kind = encode_value(value, kind)
         headers = {'content-type': kind, **({'content-encoding': coding} if coding else {})}
-        return put_alone(self._api, entry.key, data, headers, 'keep' if ttl is None else ttl, tags, entry.revision, None)
+        api = self._api.with_message(message)
+        return put_alone(api, entry.key, data, headers, 'keep' if ttl is None else ttl, tags, entry.revision, None)
 
-    def _call_for_key(self, method: str, key: str, query: Mapping[str, Any], headers: Mapping[str, str]) -> Any:
+    def _call_for_key(
+        self, method: str, key: str, query: Mapping[str, Any], headers: Mapping[str, str], message: Optional[str] = None
+    ) -> Any:
         """None when there is no such key."""
         try:
-            return self._api.call(method, f"/keys/{escape(check_text('a key', key))}", query, headers=headers)
+            return self._api.with_message(message).call(method, f"/keys/{escape(check_text('a key', key))}", query, headers=headers)
         except KvError as error:
             if error.code != 'KEY_NOT_FOUND':
                 raise

@@ -23,11 +23,11 @@ class Counter:
         entry = self._client.get(self.key)
         return 0 if entry is None else self._integer_of(entry.value)
 
-    def increment(self, by: int = 1, *, ttl: Optional[int] = None) -> int:
+    def increment(self, by: int = 1, *, ttl: Optional[int] = None, message: Optional[str] = None) -> int:
         """Returns the sum. `ttl` applies only if this creates the key."""
-        return self._client.increment(self.key, by, ttl=ttl)
+        return self._client.increment(self.key, by, ttl=ttl, message=message)
 
-    def update(self, change: Callable[[int], int]) -> int:
+    def update(self, change: Callable[[int], int], *, message: Optional[str] = None) -> int:
         """An atomic read-modify-write, as `KvClient.update`. Returns the new value."""
         result = 0
 
@@ -38,7 +38,7 @@ class Counter:
                 raise invalid(f'the new value of a counter must be an integer below 2**53, not {result!r}')
             return result
 
-        self._client.update(self.key, write, default=0)
+        self._client.update(self.key, write, default=0, message=message)
         return result
 
     def _integer_of(self, value: Any) -> int:

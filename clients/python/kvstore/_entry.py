@@ -45,6 +45,11 @@ class Entry:
     lease: Optional[int] = field(default=None, compare=False)
     # Only in a history: 'delete' or 'expire' if the key was removed at this revision. Its value is None then.
     removed: Optional[str] = field(default=None, compare=False)
+    # Only in a history: the caller that wrote, or the store's own work in parentheses, such as '(expiry)'. None without a login,
+    # or if the reader may not see it.
+    author: Optional[str] = field(default=None, compare=False)
+    # Only in a history: the message of the write, if it had one.
+    message: Optional[str] = field(default=None, compare=False)
 
 
 class _InvalidJsonEntry(Entry):
@@ -154,6 +159,8 @@ def parse_entry(stored: dict[str, Any], data: Optional[bytes] = None) -> Entry:
         updated_at=parse_time(stored.get('updated_at')),
         lease=stored.get('lease'),
         removed=stored.get('removed'),
+        author=stored.get('author'),
+        message=stored.get('message'),
     )
 
 

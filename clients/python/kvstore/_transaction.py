@@ -70,9 +70,9 @@ class Transaction:
         self._checks.append(_comparison(lock.name, 'create_revision', lock.revision))
         return self
 
-    def commit(self) -> int:
+    def commit(self, *, message: Optional[str] = None) -> int:
         """Returns the revision. When a condition fails, nothing is changed and a `KvError` has CONDITION_FAILED."""
-        answer = self._api.post('/transaction', self._request(), once=True)
+        answer = self._api.with_message(message).post('/transaction', self._request(), once=True)
         if not answer['succeeded']:
             refusal = KvError('CONDITION_FAILED', 'nothing was changed: a key has another revision, or a lock was lost')
             refusal.reason = 'mismatch'

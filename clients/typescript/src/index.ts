@@ -52,6 +52,7 @@ export type {
   DeleteOptions,
   IncrementOptions,
   ListOptions,
+  MessageOptions,
   PutOptions,
   ReadOptions,
   SetOptions,

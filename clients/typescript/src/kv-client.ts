@@ -43,6 +43,7 @@ import type { Entry } from './model/entry.ts';
 import type { Checked } from './model/guards.ts';
 import {
   type CallOptions,
+  type MessageOptions,
   callOptionsOf,
   type DeleteOptions,
   type IncrementOptions,
@@ -245,7 +246,7 @@ export class KvClient implements AsyncDisposable {
    * Sets the key's time to live, counted from now. `null` removes the expiry. Returns false if the
    * key does not exist.
    */
-  expire(key: string, ttl: Duration | null, options: CallOptions = {}): Promise<boolean> {
+  expire(key: string, ttl: Duration | null, options: MessageOptions = {}): Promise<boolean> {
     return expire(this.#context, key, ttl, options);
   }
 
@@ -350,7 +351,7 @@ export class KvClient implements AsyncDisposable {
   /** Returns the number of deleted keys. More than 1,000 keys are removed in several steps. */
   deleteRange<Given extends Checked<Range, Given> = Range>(
     range: string | Given,
-    options: CallOptions = {},
+    options: MessageOptions = {},
   ): Promise<number> {
     return deleteRange(this.#context, range, options);
   }
@@ -426,7 +427,7 @@ export class KvClient implements AsyncDisposable {
    */
   transact<Result>(
     work: (tx: Transaction) => Result | Promise<Result>,
-    options?: CallOptions,
+    options?: MessageOptions,
   ): Promise<Result> {
     const host = this.#host;
     return this.#context.observe('Transact', undefined, options, () =>

@@ -40,7 +40,8 @@ export interface BatchItem {
   readonly key: string;
   /**
    * Only items with the same scope are batched together. The scope names what a whole request
-   * shares: the namespace, and for reads also the consistency and the minimum revision.
+   * shares: the namespace, for writes the message, and for reads the consistency and the minimum
+   * revision.
    */
   readonly scope: string;
   readonly options: CallOptions;

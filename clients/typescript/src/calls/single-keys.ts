@@ -31,6 +31,8 @@ import {
   INCREMENT_RULES,
   type IncrementOptions,
   leaseField,
+  messageField,
+  type MessageOptions,
   PUT_RULES,
   type PutOptions,
   READ_RULES,
@@ -56,6 +58,8 @@ export interface WriteItem extends KeyItem {
    * a batch, but may be a batch of one. So a batch takes this field from its first item.
    */
   readonly idempotency?: { readonly idempotency_key?: string };
+  /** It is a part of the scope, so all items of a batch have the same one. */
+  readonly message?: string;
   readonly operation: TransactionOperation;
   /** The write to send instead if a schema of the store refuses this one. */
   readonly jsonFallback?: (() => WriteItem) | undefined;
@@ -82,6 +86,7 @@ export const WRITE_BATCH_KIND: BatchKind<WriteItem> = {
       namespace: items[0]?.namespace ?? '',
       operations: items.map(({ operation }) => operation),
       ...items[0]?.idempotency,
+      ...messageField(items[0] ?? {}),
     }),
   parseResults: ({ text }) => {
     const { revision, results } = JSON.parse(text) as {
@@ -171,6 +176,7 @@ export function buildPutItem(
   const ttlSeconds = ttl === undefined || keepsTtl ? undefined : millisecondsOf(ttl) / 1_000;
   const conditions = conditionsOf(options);
   const idempotency = idempotencyField(options);
+  const message = messageField(options);
   const fields = {
     content_type: encoded.contentType,
     ...(contentEncoding !== undefined && { content_encoding: contentEncoding }),
@@ -192,7 +198,7 @@ export function buildPutItem(
   const isPlainString = encoded.text === value && options.contentType === undefined;
   const mayResendAsJson = strings === 'text-or-json' && isPlainString;
   return {
-    ...baseItemOf(target, options),
+    ...baseWriteOf(target, options),
     needsOwnRequest: needsOwnRequest(options) || isTooLargeToShareBatch || !isTtlBatchable,
     // A string can take up to three bytes for each UTF-16 code unit.
     isLarge: binaryLength > SMALL_VALUE_BYTES_MAX || codeUnits > SMALL_VALUE_BYTES_MAX / 3,
@@ -219,6 +225,7 @@ export function buildPutItem(
               ...target,
               ...fields,
               ...idempotency,
+              ...message,
               ...(conditions && { conditions }),
               // The body is set below, without another copy of the value.
               value: '',
@@ -239,9 +246,10 @@ export function buildDeleteItem(target: NamespacedKey, options: DeleteOptions): 
   checkName(target.key, 'the key');
   checkOptions(options, WRITE_RULES);
   const idempotency = idempotencyField(options);
+  const message = messageField(options);
   const conditions = conditionsOf(options);
   return {
-    ...baseItemOf(target, options),
+    ...baseWriteOf(target, options),
     needsOwnRequest: needsOwnRequest(options),
     freesSpace: true,
     idempotency,
@@ -256,6 +264,7 @@ export function buildDeleteItem(target: NamespacedKey, options: DeleteOptions): 
               ...target,
               strict: true,
               ...idempotency,
+              ...message,
               ...(conditions && { conditions }),
             }),
           parseResult: () => true,
@@ -278,7 +287,7 @@ export function buildIncrementItem(
     by,
     ...(ttl !== 'keep' && { ttl_seconds: wholeSeconds(ttl) }),
   } as const;
-  return { ...baseItemOf(target, options), operation, singleKeyCall: undefined };
+  return { ...baseWriteOf(target, options), operation, singleKeyCall: undefined };
 }
 
 /** Builds the item for a read. A read at a given `revision` or `time` always uses the single-key request. */
@@ -330,6 +339,13 @@ function baseItemOf(target: NamespacedKey, options: CallOptions) {
     needsOwnRequest: false,
     options: callOptionsOf(options),
   };
+}
+
+/** A revision has one message, so writes with different ones never share a transaction. */
+function baseWriteOf(target: NamespacedKey, options: MessageOptions) {
+  const item = baseItemOf(target, options);
+  const { message } = options;
+  return message ? { ...item, message, scope: JSON.stringify([item.scope, message]) } : item;
 }
 
 /** Converts the conditions to the form that a transaction uses. */

@@ -10,7 +10,7 @@
 import type { Credentials } from '../http/credentials.ts';
 import { buildHttpCall } from '../http/operation-call.ts';
 import { isStoreFull, KvError } from '../model/errors.ts';
-import type { CallOptions } from '../model/options.ts';
+import { type CallOptions, messageField } from '../model/options.ts';
 import { nowMs } from '../runtime/clock.ts';
 import { copyOfError } from './call-errors.ts';
 import type { MergeableWrite } from './merged-writes.ts';
@@ -28,7 +28,7 @@ const LENGTH_MIN = 3;
 const LENGTH_MAX = 100;
 
 export class SequencedWrite implements MergeableWrite {
-  readonly scope = 'sequence';
+  readonly scope: string;
   readonly operation = 'Write';
   readonly namespace: string;
   readonly key: string;
@@ -40,6 +40,7 @@ export class SequencedWrite implements MergeableWrite {
   #goesAlone = false;
 
   constructor(pipeline: Pipeline, item: WriteItem) {
+    this.scope = `sequence ${item.scope}`;
     this.namespace = item.namespace;
     this.key = item.key;
     this.options = item.options;
@@ -70,7 +71,12 @@ export class SequencedWrite implements MergeableWrite {
       const { type, ...fields } = write.#item.operation;
       return type === 'delete' ? { key: this.key, delete: true } : fields;
     });
-    const call = buildHttpCall('BatchPut', { namespace: this.namespace, entries, in_order: true });
+    const call = buildHttpCall('BatchPut', {
+      namespace: this.namespace,
+      entries,
+      in_order: true,
+      ...messageField(this.#item),
+    });
     const applied: unknown[] = [];
     try {
       await this.#pipeline.transport.run(call, credentials, options, ({ text }, followsUnknown) => {

@@ -12,8 +12,8 @@ import { type Change, update, type UpdateGuard } from '../keys/update.ts';
 import { put, putLater } from '../keys/writes.ts';
 import type { Entry } from '../model/entry.ts';
 import {
-  type CallOptions,
   callOptionsOf,
+  type MessageOptions,
   type PutOptions,
   type ReadOptions,
 } from '../model/options.ts';
@@ -24,7 +24,11 @@ export interface CollectionWrites {
   /** Writes a value that is still being validated. Later calls on the key do not overtake it. */
   putLater(key: string, value: Promise<unknown>, options: PutOptions): Promise<Written>;
   patch(key: string, patch: unknown, options: PatchOptions, check: ResultCheck): Promise<Written>;
-  update(key: string, change: Change<unknown>, options: CallOptions): Promise<Written | undefined>;
+  update(
+    key: string,
+    change: Change<unknown>,
+    options: MessageOptions,
+  ): Promise<Written | undefined>;
 }
 
 /** The public methods that `writesThrough` uses. */
@@ -32,7 +36,11 @@ export interface WritingClient {
   get(key: string, options?: ReadOptions): Promise<Entry | undefined>;
   put(key: string, value: unknown, options?: PutOptions): Promise<Written>;
   patch(key: string, patch: unknown, options?: PatchOptions): Promise<Written>;
-  update(key: string, change: Change<unknown>, options?: CallOptions): Promise<Written | undefined>;
+  update(
+    key: string,
+    change: Change<unknown>,
+    options?: MessageOptions,
+  ): Promise<Written | undefined>;
 }
 
 /** A schema in the store may refuse a string as plain text, so a collection then resends it as JSON. */

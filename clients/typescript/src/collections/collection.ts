@@ -19,6 +19,7 @@ import type { Entry } from '../model/entry.ts';
 import type { Checked } from '../model/guards.ts';
 import {
   type CallOptions,
+  type MessageOptions,
   type DeleteOptions,
   type ListOptions,
   PUT_RULES,
@@ -126,7 +127,7 @@ export class Collection<Schema extends StandardSchema> {
   async update(
     key: string,
     change: (value: OutputOf<Schema> | undefined) => InputOf<Schema> | undefined,
-    options: CallOptions = {},
+    options: MessageOptions = {},
   ): Promise<Written | undefined> {
     checkFunction(change, 'change');
     const fullKey = this.#fullKeyOf(key);

@@ -1,7 +1,7 @@
 /** The transaction that marks a job as done, together with the writes of its function. */
 import { checkFunction, invalid } from '../model/checks.ts';
 import { isStoreFull } from '../model/errors.ts';
-import type { CallOptions } from '../model/options.ts';
+import type { MessageOptions } from '../model/options.ts';
 import { sleep } from '../runtime/timer.ts';
 import type { Host } from './host.ts';
 import type { JobSignal } from './job-signal.ts';
@@ -15,7 +15,7 @@ import type { BufferedTransaction, Transaction } from './transaction.ts';
  */
 export type Complete = <Result>(
   work: (tx: Transaction) => Result | Promise<Result>,
-  options?: CallOptions,
+  options?: MessageOptions,
 ) => Promise<Result>;
 
 const SPACE_POLL_MS = 1_000;

@@ -14,7 +14,12 @@ import { checkFunction, checkOptions } from '../model/checks.ts';
 import { ConflictBackoff } from '../model/conflicts.ts';
 import { millisecondsOf } from '../model/duration.ts';
 import { KvError } from '../model/errors.ts';
-import { type CallOptions, callOptionsOf, PLAIN_WRITE_RULES } from '../model/options.ts';
+import {
+  type CallOptions,
+  callOptionsOf,
+  type MessageOptions,
+  PLAIN_WRITE_RULES,
+} from '../model/options.ts';
 import { nowMs } from '../runtime/clock.ts';
 import { sleep } from '../runtime/timer.ts';
 import type { Host } from './host.ts';
@@ -40,18 +45,19 @@ type RunOutcome<Result> =
 export async function transact<Result>(
   host: Host,
   work: Work<Result>,
-  options: CallOptions = {},
+  options: MessageOptions = {},
   job?: CompletedJob,
 ): Promise<Result> {
   checkFunction(work, 'the function of a transaction');
   checkOptions(options, PLAIN_WRITE_RULES);
-  return new TransactCall(host, work, callOptionsOf(options), job).run();
+  return new TransactCall(host, work, options, job).run();
 }
 
 class TransactCall<Result> {
   readonly #host: Host;
   readonly #work: Work<Result>;
   readonly #options: CallOptions;
+  readonly #message: string | undefined;
   readonly #job: CompletedJob | undefined;
   readonly #turns: KeyTurns;
   readonly #backoff = new ConflictBackoff();
@@ -59,10 +65,11 @@ class TransactCall<Result> {
   #earlierWrites: UnfinishedWrites | undefined;
   #runs = 0;
 
-  constructor(host: Host, work: Work<Result>, options: CallOptions, job?: CompletedJob) {
+  constructor(host: Host, work: Work<Result>, options: MessageOptions, job?: CompletedJob) {
     this.#host = host;
     this.#work = work;
-    this.#options = options;
+    this.#options = callOptionsOf(options);
+    this.#message = options.message;
     this.#job = job;
     this.#turns = new KeyTurns(host.context);
     const { timeout } = options;
@@ -143,7 +150,7 @@ class TransactCall<Result> {
       if (this.#turns.areChanged(footprint.reads, snapshot.revision))
         return { kind: 'conflict', footprint, wasSent: false };
     }
-    const revision = await tx.commit(this.#options);
+    const revision = await tx.commit(this.#options, this.#message);
     if (revision === undefined) return { kind: 'conflict', footprint, wasSent: true };
     this.#turns.recordCommit(footprint, revision);
     return { kind: 'committed', result };

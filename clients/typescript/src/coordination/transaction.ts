@@ -152,7 +152,7 @@ export class BufferedTransaction implements Transaction {
   }
 
   /** Follows `footprint`. Returns the revision of the commit, or undefined after a conflict. */
-  async commit(options: CallOptions): Promise<number | undefined> {
+  async commit(options: CallOptions, message?: string): Promise<number | undefined> {
     const checks = await this.#snapshot.checks();
     const fences = this.#fences;
     const unchanged = checks.map(({ key, revision }): Compare => ({
@@ -164,6 +164,7 @@ export class BufferedTransaction implements Transaction {
       compare: [...fences, ...unchanged],
       success: [...this.#writes.values()],
       failure: fences.map(({ key }) => ({ type: 'get', key }) as const),
+      ...(message && { message }),
     };
     const reply = await this.#kv.call('Transaction', request, options);
     const { succeeded, revision = 0, results } = reply;

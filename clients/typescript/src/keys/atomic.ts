@@ -24,6 +24,8 @@ import {
   type CallOptions,
   checkTtlOrKeep,
   leaseField,
+  messageField,
+  type MessageOptions,
   PLAIN_WRITE_RULES,
   type PutOptions,
   type ReadOptions,
@@ -103,6 +105,7 @@ interface Transaction {
   readonly if_unchanged?: readonly RangeCondition[];
   readonly compare: readonly Compare[];
   readonly success: readonly TransactionOperation[];
+  readonly message?: string;
 }
 
 export interface TransactionReply {
@@ -206,12 +209,13 @@ export class Atomic {
     return this;
   }
 
-  async commit(options: CallOptions = {}): Promise<Committed> {
+  async commit(options: MessageOptions = {}): Promise<Committed> {
     checkOptions(options, PLAIN_WRITE_RULES);
     const transaction = {
       ...(this.#ranges.length > 0 && { if_unchanged: [...this.#ranges] }),
       compare: [...this.#comparisons],
       success: this.#operations,
+      ...messageField(options),
     };
     const { succeeded, revision = 0, results = [] } = await this.#send(transaction, options);
     if (succeeded !== true)

@@ -1,7 +1,7 @@
 /** Reads and writes an integer key as a number, whether it is stored as JSON or as text. */
 import { checkFunction, checkInteger, checkName, describeValue, invalid } from '../model/checks.ts';
 import type { Entry } from '../model/entry.ts';
-import type { CallOptions, IncrementOptions, ReadOptions } from '../model/options.ts';
+import type { IncrementOptions, MessageOptions, ReadOptions } from '../model/options.ts';
 import { isIntegerText } from './text-counters.ts';
 
 /** The part of the client that a counter needs. */
@@ -11,7 +11,7 @@ interface CounterClient {
   update(
     key: string,
     change: (value: unknown, entry: Entry | undefined) => unknown,
-    options?: CallOptions,
+    options?: MessageOptions,
   ): Promise<unknown>;
 }
 
@@ -36,7 +36,7 @@ export class Counter {
   }
 
   /** An atomic read-modify-write, as `KvClient.update`. Returns the new value. */
-  async update(change: (value: number) => number, options?: CallOptions): Promise<number> {
+  async update(change: (value: number) => number, options?: MessageOptions): Promise<number> {
     checkFunction(change, 'change');
     let next = 0;
     const write = (_value: unknown, entry: Entry | undefined) => {

@@ -16,7 +16,7 @@ export function mergeableIncrement(
     namespace: item.namespace,
     key: item.key,
     // The store checks only the last sum. With one sign, no sum before it can overflow.
-    scope: `${by < 0 ? 'subtract' : 'add'} ${ttlSeconds}`,
+    scope: `${by < 0 ? 'subtract' : 'add'} ${ttlSeconds} ${item.scope}`,
     operation: 'Increment',
     options: item.options,
     amount: by,

@@ -20,7 +20,13 @@ import { ConflictBackoff, isLostRace } from '../model/conflicts.ts';
 import type { Entry } from '../model/entry.ts';
 import { KvError } from '../model/errors.ts';
 import { toJson } from '../model/json.ts';
-import { callOptionsOf, conditionsOf, WRITE_RULES, type WriteOptions } from '../model/options.ts';
+import {
+  callOptionsOf,
+  conditionsOf,
+  messageField,
+  WRITE_RULES,
+  type WriteOptions,
+} from '../model/options.ts';
 import { isRecord } from '../model/plain-data.ts';
 import { isBytes, tryParseJson } from '../model/value.ts';
 import type { Written } from '../model/written.ts';
@@ -146,6 +152,7 @@ function send(
     patch: json,
     conditions: conditionsOf(options) ?? {},
     idempotency_key: idempotencyKey,
+    ...messageField(options),
   });
   return context.pipeline.transport.run(call, context.credentials, options, (answer) => {
     const { version = 0, revision = 0 } = parseReply('Patch', answer);

@@ -15,10 +15,11 @@ import { checkName, checkOptions, invalid, rule } from '../model/checks.ts';
 import { type Duration, wholeSeconds } from '../model/duration.ts';
 import { checkGuards } from '../model/guards.ts';
 import {
-  type CallOptions,
   callOptionsOf,
   type DeleteOptions,
   type IncrementOptions,
+  messageField,
+  type MessageOptions,
   PLAIN_WRITE_RULES,
   PUT_RULES,
   type PutOptions,
@@ -96,10 +97,10 @@ export function deleteKey(
 export async function deleteRange(
   context: CallContext,
   range: KeyRange,
-  options: CallOptions,
+  options: MessageOptions,
 ): Promise<number> {
   checkOptions(options, PLAIN_WRITE_RULES);
-  const request = rangeOf(range);
+  const request = { ...rangeOf(range), ...messageField(options) };
   // `rangeOf` has dropped the bounds that are undefined.
   if (typeof range !== 'string') checkGuards('DeleteRange', range);
   return (await context.call('DeleteRange', request, callOptionsOf(options))).deleted ?? 0;
@@ -124,7 +125,7 @@ export async function expire(
   context: CallContext,
   key: string,
   ttl: Duration | null,
-  options: CallOptions,
+  options: MessageOptions,
 ): Promise<boolean> {
   checkName(key, 'the key');
   checkOptions(options, PLAIN_WRITE_RULES);
@@ -135,8 +136,8 @@ export async function expire(
       `${ttl} is not a valid time to live here: remove the expiry (null, or none on the command line), or delete the key`,
     );
   }
-  const merging: Merging = { key, scope: `expire ${ttl_seconds}` };
-  const request = { key, ttl_seconds };
+  const merging: Merging = { key, scope: `expire ${ttl_seconds} ${options.message ?? ''}` };
+  const request = { key, ttl_seconds, ...messageField(options) };
   const reply = context.callReplaceable('SetTtl', request, callOptionsOf(options), merging);
   return (await undefinedIfNotFound(reply)) !== undefined;
 }

@@ -56,6 +56,13 @@ export class Entry<Value = unknown> {
    * entry has no value.
    */
   readonly removed: 'delete' | 'expire' | undefined;
+  /**
+   * In an entry from a key's history: the caller that wrote it, or the store's own work in
+   * parentheses, such as `(expiry)`. Undefined without a login, or if the reader may not see it.
+   */
+  declare readonly author?: string;
+  /** In an entry from a key's history: the message of the write, if it had one. */
+  declare readonly message?: string;
   readonly #json: JsonEntry;
   readonly #extras: EntryExtras<Value>;
   /** The cached decoded value. It is wrapped, because the value itself may be undefined. */
@@ -85,6 +92,8 @@ export class Entry<Value = unknown> {
     this.expiresAt = dateOf(json.expires_at);
     this.lease = json.lease;
     this.removed = json.removed as 'delete' | 'expire' | undefined;
+    if (json.author !== undefined) this.author = json.author;
+    if (json.message !== undefined) this.message = json.message;
     this.#json = json;
     this.#extras = extras;
     if ('decoded' in extras) this.#cachedValue = { value: extras.decoded };

@@ -35,7 +35,13 @@ export interface WriteConditions {
   readonly ifExists?: boolean;
 }
 
-export interface WriteOptions extends CallOptions, WriteConditions {
+/** Options that every write of keys accepts. */
+export interface MessageOptions extends CallOptions {
+  /** The reason for the write, at most 1,024 bytes. It is stored with the revision, and shown in history. */
+  readonly message?: string | undefined;
+}
+
+export interface WriteOptions extends MessageOptions, WriteConditions {
   /**
    * A write with the same idempotency key is applied only once, even if another process retries it.
    * The idempotency key is remembered for 24 hours, or for the time in its suffix, as in
@@ -62,7 +68,7 @@ export interface PutOptions extends WriteOptions, Omit<SetOptions, 'ttl'> {
 
 export type DeleteOptions = WriteOptions;
 
-export interface IncrementOptions extends CallOptions {
+export interface IncrementOptions extends MessageOptions {
   /**
    * The time to live of a key that the increment creates. An existing key always keeps its expiry,
    * so passing `keep` is the same as omitting this option.
@@ -137,8 +143,18 @@ export const LIST_RULES: Rules = {
   limit: (value, name) => value === Infinity || checkCount(value, name),
 };
 
+const MESSAGE_BYTES_MAX = 1_024;
+
+function checkMessage(message: unknown, name: string): void {
+  checkText(message, name);
+  const { length } = new TextEncoder().encode(message as string);
+  if (length > MESSAGE_BYTES_MAX)
+    throw invalid(`the message has ${length} bytes: shorten it to ${MESSAGE_BYTES_MAX}`);
+}
+
 export const WRITE_RULES: Rules = {
   ...CALL_RULES,
+  message: checkMessage,
   ifRevision: guard(checkCount, 'pass entry?.revision ?? 0'),
   ifVersion: guard(checkCount, 'pass entry?.version ?? 0'),
   ifExists: guard(checkBoolean),
@@ -182,13 +198,14 @@ const NO_CONDITIONS = noConditions('use atomic().check()');
 export const SET_RULES: Rules = { ...CONTENT_RULES, ttl: checkTtlOrKeep, ...NO_CONDITIONS };
 
 /**
- * The rules for the remaining writes, which take only the general call options. Unsupported options
+ * The rules for the remaining writes, which take only `MessageOptions`. Unsupported options
  * are rejected rather than ignored: the write would otherwise skip a condition, be applied twice,
  * or outlive its `ttl`.
  */
 export const PLAIN_WRITE_RULES: Rules = {
   ...CALL_RULES,
   ...NO_CONDITIONS,
+  message: checkMessage,
   idempotencyKey: unsupported('use call() with the field idempotency_key'),
   ttl: unsupported('use expire(key, ttl)'),
 };
@@ -219,6 +236,10 @@ export function conditionsOf(options: WriteConditions): Conditions | undefined {
     ...(ifVersion !== undefined && { version: ifVersion }),
     ...(ifRevision && { mod_revision_in: [ifRevision] }),
   };
+}
+
+export function messageField({ message }: MessageOptions): { readonly message?: string } {
+  return message ? { message } : {};
 }
 
 export function leaseField({ lease }: Pick<SetOptions, 'lease'>): { readonly lease?: number } {

@@ -8,6 +8,12 @@ import { CALL_RULES, type CallOptions, callOptionsOf } from '../model/options.ts
 export interface Revision {
   readonly revision: number;
   readonly time: Date;
+  /**
+   * The caller that wrote, or the store's own work in parentheses, such as `(expiry)`. Absent without
+   * a login, or if the reader may not see it.
+   */
+  readonly author?: string;
+  readonly message?: string;
   /** The first changes: at most 4,096, with at most 256 KiB of keys. */
   readonly changes: readonly KeyChange[];
   /** The number of changed keys with the prefix, including those that `changes` leaves out. */
@@ -35,10 +41,19 @@ export async function* revisions(
       { prefix, cursor },
       callOptionsOf(options),
     );
-    for (const { revision = 0, time = '', changes = [], change_count = 0 } of page.revisions ?? [])
+    for (const {
+      revision = 0,
+      time = '',
+      changes = [],
+      change_count = 0,
+      author,
+      message,
+    } of page.revisions ?? [])
       yield {
         revision,
         time: new Date(time),
+        ...(author !== undefined && { author }),
+        ...(message !== undefined && { message }),
         changes: changes.map(({ type, key = '', version = 0 }) => ({
           type: type as KeyChange['type'],
           key,

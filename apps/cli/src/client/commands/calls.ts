@@ -12,6 +12,7 @@ import {
 } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import { withOmittedValues } from '../transaction-values.ts';
+import { MESSAGE_OPTION, messageOf } from '../message-option.ts';
 import { readObject } from '../values.ts';
 
 const txn: ClientCommand = {
@@ -21,8 +22,10 @@ const txn: ClientCommand = {
   details:
     'JSON is the request, - for standard input or @FILE. It may also be YAML. When `compare` does not hold, the exit code is 3. Example:\n' +
     `kvstore txn '{"operations": [{"type": "put", "key": "a", "json": 1}, {"type": "delete", "key": "b"}]}'`,
+  options: MESSAGE_OPTION,
   async run({ kv, output }, given) {
-    const request = await readObject(given.words[0] ?? '', 'the transaction');
+    const fields = await readObject(given.words[0] ?? '', 'the transaction');
+    const request = { ...fields, ...messageOf(given) };
     checkRequest('Transaction', request, given);
     const reply = await withOmittedValues(kv, await kv.call('Transaction', request));
     await output.printDocument({ ...reply });

@@ -11,6 +11,7 @@ import type { Entry, PutOptions, WriteConditions } from '@kvstore/client';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
+import { MESSAGE_OPTION, messageOf } from '../message-option.ts';
 import type { Row } from '../output.ts';
 import { failAfter, throwIfAnyFailed } from '../partial-failure.ts';
 import { READ_POINT_OPTIONS, readPointOf } from '../read-point.ts';
@@ -117,6 +118,7 @@ const put: ClientCommand = {
     },
     'if-absent': { text: 'only if the key does not exist', excludes: ['if-revision', 'if-exists'] },
     ...CONDITIONS,
+    ...MESSAGE_OPTION,
   },
   wordsAllowedEmpty: () => ['VALUE'],
   async run({ kv, output }, given) {
@@ -170,6 +172,7 @@ function putOptionsOf(given: Arguments): PutOptions {
   const type = given.has('json') ? JSON_TYPE : given.text('content-type');
   return {
     ...conditionsOf(given),
+    ...messageOf(given),
     ...(ttl !== undefined && { ttl: durationOf(ttl) }),
     ...(lease !== undefined && { lease }),
     ...(given.has('tag') && { tags: tagsOf(given.all('tag')) }),
@@ -212,13 +215,14 @@ const patch: ClientCommand = {
   details:
     'JSON is a merge patch (RFC 7396), - for standard input or @FILE. Objects are merged, and null removes a member. Example:\n' +
     `kvstore patch users/1 '{"theme": "dark", "trial": null}'`,
-  options: VERSION_CONDITIONS,
+  options: { ...VERSION_CONDITIONS, ...MESSAGE_OPTION },
   async run({ kv, output }, given) {
     const [key = '', word = ''] = given.words;
     const [ifRevision, ifVersion] = [given.number('if-revision', 1), given.number('if-version')];
     const request = {
       key,
       patch: validatedJson(await readValue(word, 'the patch'), 'the patch'),
+      ...messageOf(given),
       ...((ifRevision ?? ifVersion) !== undefined && {
         conditions: {
           ...(ifRevision !== undefined && { mod_revision_in: [ifRevision] }),
@@ -244,21 +248,24 @@ const del: ClientCommand = {
     },
     strict: { text: 'a missing key is an error' },
     ...CONDITIONS,
+    ...MESSAGE_OPTION,
   },
   async run({ kv, output }, given) {
     if (given.has('prefix')) {
       for (const [i, prefix] of given.words.entries()) {
-        const deleted = await kv.deleteRange({ prefix }).catch((error: unknown) => {
-          if (i === 0) throw error;
-          return failAfter(`the prefixes before ${prefix} were deleted`, error);
-        });
+        const deleted = await kv
+          .deleteRange({ prefix }, messageOf(given))
+          .catch((error: unknown) => {
+            if (i === 0) throw error;
+            return failAfter(`the prefixes before ${prefix} were deleted`, error);
+          });
         await output.printRows([{ prefix, deleted }]);
       }
       return;
     }
-    const conditions = conditionsOf(given);
+    const options = { ...conditionsOf(given), ...messageOf(given) };
     const results = await Promise.allSettled(
-      given.words.map(async (key) => ({ key, existed: await kv.delete(key, conditions) })),
+      given.words.map(async (key) => ({ key, existed: await kv.delete(key, options) })),
     );
     const rows = results.filter((each) => each.status === 'fulfilled').map(({ value }) => value);
     await output.printRows(rows);
@@ -276,11 +283,12 @@ const incr: ClientCommand = {
   details: 'A missing key counts as 0. BY is 1 by default, and may be negative.',
   options: {
     ttl: { value: 'DURATION', text: 'time to live of the key, if this command creates it' },
+    ...MESSAGE_OPTION,
   },
   async run({ kv, output }, given) {
     const [key = '', by = '1'] = given.words;
     const ttl = given.text('ttl');
-    const options = ttl === undefined ? {} : { ttl: durationOf(ttl) };
+    const options = { ...(ttl !== undefined && { ttl: durationOf(ttl) }), ...messageOf(given) };
     const sum = await kv.increment(key, parseWholeNumber(by, 'BY'), options);
     await (output.isJson ? output.printJson({ key, value: sum }) : output.write(`${sum}\n`));
   },
@@ -293,9 +301,17 @@ const ttl: ClientCommand = {
   summary: 'Shows or changes when a key expires',
   details:
     'DURATION counts from now. The value none removes the expiry. Either detaches the key from its lease.',
-  async run({ kv, output }, { words: [key = '', duration] }) {
+  options: MESSAGE_OPTION,
+  async run({ kv, output }, given) {
+    const [key = '', duration] = given.words;
+    if (duration === undefined && given.has('message'))
+      throw new UsageError('--message needs a DURATION, because without one nothing is written');
     if (duration !== undefined) {
-      const exists = await kv.expire(key, duration === 'none' ? null : durationOf(duration));
+      const exists = await kv.expire(
+        key,
+        duration === 'none' ? null : durationOf(duration),
+        messageOf(given),
+      );
       if (!exists) throw keyNotFoundError([key]);
     }
     const entry = await kv.get(key).catch((error: unknown) => {

@@ -114,7 +114,8 @@ const history: ClientCommand = {
       if (output.isJson) return { ...json };
       const { mod_revision: revision, updated_at: time, removed, version = '' } = json;
       const value = removed === undefined ? valueForTable(entry) : '';
-      return { revision, time, what: removed ?? 'put', version, value };
+      const { author = '', message = '' } = json;
+      return { revision, time, author, what: removed ?? 'put', version, value, message };
     });
   },
 };

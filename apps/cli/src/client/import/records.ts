@@ -35,6 +35,8 @@ export const KVSTORE_FIELDS = [
   'checksum',
   'omitted_bytes',
   'removed',
+  'author',
+  'message',
   'type',
   'status',
   ...COUNTERS,
