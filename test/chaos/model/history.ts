@@ -59,6 +59,9 @@ export interface Call {
   readonly caller: string;
   readonly person: Person;
   readonly name: string;
+  /** What the revisions of its writes must have. */
+  readonly author?: string | undefined;
+  readonly message?: string | undefined;
   /** Shortened, for reports. */
   readonly request: string;
   readonly needs: readonly Need[];
@@ -207,7 +210,8 @@ export interface WatchedEvent {
 }
 
 export interface Violation {
-  readonly rule: 'once' | 'definite-error' | 'rights' | 'watch' | 'progress' | 'quota' | 'history';
+  readonly rule:
+    'once' | 'definite-error' | 'rights' | 'watch' | 'progress' | 'quota' | 'history' | 'author';
   readonly reason: string;
   readonly calls: readonly Call[];
 }

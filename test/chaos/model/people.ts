@@ -59,6 +59,12 @@ export class Rights {
     return [SHARED_FOLDER, ...OWNERS.map((person) => this.folderOf(person))];
   }
 
+  authorOf(person: Person): string | undefined {
+    if (this.#login === 'none') return undefined;
+    if (this.#login === 'token') return 'token';
+    return this.#login === 'jwt' ? `jwt:${person}` : person;
+  }
+
   folderOf(person: Person): string {
     return this.#login === 'jwt' ? `users/${person}/` : `users/${this.#login}~${person}/`;
   }

@@ -1,6 +1,7 @@
 /** Conditions on ranges, and the revisions of a folder. */
 import type { Caller } from '../callers/caller.ts';
 import { reads, writes } from '../people.ts';
+import { attributionOf } from '../rules/authors.ts';
 import type { State } from '../rules/change-log.ts';
 import { difference } from '../rules/difference.ts';
 import { drawOpenKeyBounds, isWithin } from '../selections.ts';
@@ -63,8 +64,9 @@ export async function revisions(caller: Caller): Promise<void> {
   const all = pages.flatMap((page) => page.revisions ?? []);
   const told = all
     .filter(({ revision = 0 }) => revision > caller.scene.base)
-    .map(({ revision, changes = [] }) => ({
+    .map(({ revision, changes = [], ...attributed }) => ({
       revision,
+      attribution: attributionOf(attributed),
       changes: changes.map(({ type = '', key }) => `${type.toLowerCase()} ${key}`).toSorted(),
     }));
   const { next_cursor: hasMore, oldest = 0 } = pages.at(-1) ?? {};
@@ -73,6 +75,7 @@ export async function revisions(caller: Caller): Promise<void> {
       .filter(([revision]) => revision <= current && revision > oldest)
       .map(([revision, changes]) => ({
         revision,
+        attribution: attributionOf(changes[0] ?? {}),
         changes: changes
           .filter(({ key }) => key.startsWith(prefix))
           .map(({ type, key }) => `${type} ${key}`)

@@ -3,6 +3,7 @@ import type { ReplyOf, RequestOf } from '@kvstore/client';
 import type { Caller, Result } from '../callers/caller.ts';
 import { watchedEventOf } from '../callers/watcher.ts';
 import { reads, writes } from '../people.ts';
+import { attributionOf } from '../rules/authors.ts';
 import type { State } from '../rules/change-log.ts';
 import type { StoredEntry } from '../rules/change.ts';
 import { difference } from '../rules/difference.ts';
@@ -176,6 +177,7 @@ export async function history(caller: Caller): Promise<void> {
     .map((each) => ({
       revision: each.mod_revision,
       type: each.removed ?? 'put',
+      attribution: attributionOf(each),
       entry: each.removed ? undefined : seenOf(each),
     }));
   const length = pages.at(-1)?.next_cursor
@@ -183,7 +185,11 @@ export async function history(caller: Caller): Promise<void> {
     : request.limit * pages.length;
   const mismatch = ({ log, revision }: State) => {
     const stored = log.changesOf(key).filter((change) => change.revision <= revision);
-    return difference(told, stored.toReversed().slice(0, length));
+    const versions = stored.toReversed().slice(0, length);
+    return difference(
+      told,
+      versions.map((it) => ({ ...it, attribution: attributionOf(it) })),
+    );
   };
   caller.observe(call, { ...level.at(reply.revision), mismatch });
 }
@@ -209,16 +215,20 @@ export async function feed(caller: Caller): Promise<void> {
     waits && putKey(caller, drawKey(caller)),
   ]);
   if (reply === undefined) return;
-  const told = (reply.changes ?? []).map((change) => watchedEventOf(change));
+  const told = (reply.changes ?? []).map((change) => ({
+    ...watchedEventOf(change),
+    attribution: attributionOf(change),
+  }));
   const mismatch = ({ log }: State) => {
     const due = log.changes.filter(
       ({ revision, key }) => revision > after && key.startsWith(prefix),
     );
     // The last page reaches at least the revision that the caller had seen before.
     const lengthMin = reply.more ? 0 : due.filter(({ revision }) => revision <= known).length;
-    const events = due
-      .slice(0, Math.max(told.length, lengthMin))
-      .map((it) => eventOf(log, { prefix, color: undefined }, it));
+    const events = due.slice(0, Math.max(told.length, lengthMin)).map((it) => ({
+      ...eventOf(log, { prefix, color: undefined }, it),
+      attribution: attributionOf(it),
+    }));
     return difference(told, events);
   };
   caller.observe(call, { revision: after, weakFrom: after, mismatch });

@@ -5,6 +5,7 @@ import { satisfies } from 'semver';
 import type { Focus } from '../actions/focus.ts';
 import type { Answer, Call, Claim, History, Violation } from '../history.ts';
 import { type Need, type Person, READER, type Rights, SHARED_FOLDER } from '../people.ts';
+import { messagesOfAction, TAKES_MESSAGE } from './messages.ts';
 import { fieldPathsOf } from '../reach/request-fields.ts';
 import { drawDocument } from '../values.ts';
 import { ClientWire } from '../wires/client-wire.ts';
@@ -30,7 +31,7 @@ export interface Result<Reply> {
   readonly reply: Reply | undefined;
 }
 
-type Intent = Pick<Call, 'name' | 'needs'> & {
+type Intent = Pick<Call, 'name' | 'needs' | 'message'> & {
   readonly request: object;
   readonly answerCodes?: readonly string[];
 };
@@ -59,6 +60,7 @@ export class Caller {
   focus: Focus | undefined;
   #timeoutMs = 0;
   #ids = 0;
+  #drawMessage: () => string | undefined = () => undefined;
 
   constructor(name: string, person: Person, wire: Wire, scene: Scene) {
     this.name = name;
@@ -87,6 +89,7 @@ export class Caller {
     this.dice = new Dice(seed);
     this.calls = [];
     this.#timeoutMs = this.scene.drawTimeoutMs(new Dice(seed + 1));
+    if (this.#hasAuthors) this.#drawMessage = messagesOfAction(new Dice(seed + 2));
   }
 
   /** Now and then, this is a folder that the person may not use. */
@@ -111,6 +114,10 @@ export class Caller {
     return satisfies(this.scene.version, `>=${version}`);
   }
 
+  get #hasAuthors(): boolean {
+    return this.hasVersion('0.7.0');
+  }
+
   nextId(): string {
     return `${this.name}.${++this.#ids}`;
   }
@@ -126,11 +133,13 @@ export class Caller {
 
   send<Name extends OperationName>(
     name: Name,
-    request: RequestOf<Name>,
+    given: RequestOf<Name>,
     needs: readonly Need[],
     answerCodes: readonly string[] = [],
   ): Promise<Result<ReplyOf<Name>>> {
-    return this.#record({ name, request, needs, answerCodes }, async () => {
+    const message = TAKES_MESSAGE.has(name) ? this.#drawMessage() : undefined;
+    const request = message === undefined ? given : { ...given, message };
+    return this.#record({ name, request, needs, answerCodes, message }, async () => {
       const reply = await this.wire.call(name, request, this.#timeoutMs);
       for (const path of fieldPathsOf(name, request)) this.scene.history.usedFields.add(path);
       return reply;
@@ -182,10 +191,12 @@ export class Caller {
   }
 
   async #record<Reply>(intent: Intent, run: () => Promise<Reply>): Promise<Result<Reply>> {
-    const { name, needs, request, answerCodes = [] } = intent;
+    const { name, needs, request, answerCodes = [], message } = intent;
     const begun = {
       caller: this.name,
       person: this.person,
+      author: this.#hasAuthors ? this.scene.rights.authorOf(this.person) : undefined,
+      message,
       name,
       needs,
       answerCodes,

@@ -41,6 +41,35 @@ export const MUTANTS: readonly ProductMutant[] = [
     ],
   },
   {
+    id: 'shared-message',
+    title: 'the client batches writes with different messages',
+    breaks: ['author'],
+    edits: [
+      {
+        file: `${CLIENT}/calls/single-keys.ts`,
+        find: ', scope: JSON.stringify([item.scope, message])',
+        replace: '',
+      },
+    ],
+  },
+  {
+    id: 'first-author',
+    title: 'a command keeps the author of the command before it',
+    breaks: ['author'],
+    edits: [
+      {
+        file: `${MACHINE}/authors/change-value.ts`,
+        find: 'this.#author = authorOf(principal);',
+        replace: 'this.#author ??= authorOf(principal);',
+      },
+      {
+        file: `${MACHINE}/state-machine.ts`,
+        find: 'this.#keyspace.attributor.endCommand();',
+        replace: '',
+      },
+    ],
+  },
+  {
     id: 'second-key',
     title: 'a batch get skips the rights of its second key',
     breaks: ['rights'],

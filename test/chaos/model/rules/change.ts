@@ -15,4 +15,6 @@ export interface Change {
   readonly type: 'put' | 'delete' | 'expire';
   readonly key: string;
   readonly entry: StoredEntry | undefined;
+  readonly author?: string | undefined;
+  readonly message?: string | undefined;
 }

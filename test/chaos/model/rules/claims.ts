@@ -1,6 +1,7 @@
 /** Evaluates a claim at a revision of the change log, with the checker's model of entries. */
 import { carriedOut, type Entry, holdAll, replay, type ToldAct } from '@kvstore/testing';
 import type { Answer, Claim, Expiry, Step } from '../history.ts';
+import { isAttributedTo } from './authors.ts';
 import type { ChangeLog, State } from './change-log.ts';
 import type { Change } from './change.ts';
 import { difference } from './difference.ts';
@@ -38,8 +39,16 @@ export function contradictionAt(log: ChangeLog, claim: Claim, point: Point): str
   return contradiction?.reason ?? answerOf(claim)?.mismatch?.(log.at(point.revision, point.timeMs));
 }
 
-/** Whether the claim, carried out at this revision, makes exactly its changes. A batched write makes one of them. */
+/** Whether the claim makes the changes of this revision, and they have its author and message. */
 export function explains(log: ChangeLog, claim: Claim, revision: number): boolean {
+  const changes = changesFor(log, claim, revision);
+  return (
+    changes.every((it) => isAttributedTo(it, claim.call)) && makesChanges(log, claim, revision)
+  );
+}
+
+/** Whether the claim, carried out at this revision, makes exactly its changes. A batched write makes one of them. */
+export function makesChanges(log: ChangeLog, claim: Claim, revision: number): boolean {
   const changes = changesFor(log, claim, revision);
   if (changes.length === 0 || changes.some(({ type }) => type === 'expire')) return false;
   if (claim.keys === undefined && changes.some(({ type }) => type === 'put')) return false;

@@ -4,8 +4,9 @@
  */
 import { checkActs, type ToldAct } from '@kvstore/testing';
 import type { Call, Claim, Violation } from '../history.ts';
+import { attributionOf } from './authors.ts';
 import type { ChangeLog } from './change-log.ts';
-import { actAt, answerOf, contradictionAt, explains, isRead } from './claims.ts';
+import { actAt, answerOf, contradictionAt, explains, isRead, makesChanges } from './claims.ts';
 import type { Effect, Placed, Placement } from './placement.ts';
 
 export function effectViolations(
@@ -49,6 +50,11 @@ function blame(log: ChangeLog, effect: Effect, suspects: readonly Claim[]): Viol
   if (failed.length > 0) {
     const calls = failed.map(({ call }) => call);
     return { rule: 'definite-error', reason: `a call that failed made a change: ${what}`, calls };
+  }
+  const makers = suspects.filter((claim) => makesChanges(log, claim, revision));
+  if (culprits.length === 0 && makers.length > 0) {
+    const reason = `a revision has a wrong author or message: ${attributionOf(effect[0])} at ${what}`;
+    return { rule: 'author', reason, calls: makers.map(({ call }) => call) };
   }
   const cause = culprits.length > 0 ? 'a call took effect twice' : 'no call explains a change';
   return once(`${cause}: ${what}`, ...culprits.map(({ call }) => call));

@@ -46,8 +46,14 @@ function merged(key: string, run: readonly Claim[]): { run: readonly Claim[]; cl
     const sums = run.map((_each, i) => String(sum - totalOf(run.slice(i + 1))));
     return difference(told, sums, 'sums');
   };
+  const messages = new Set(run.map(({ call }) => call.message));
   const claim: Claim = {
-    call: { ...last.call, return: Math.min(...run.map(({ call }) => call.return)) },
+    // Calls with different messages must not be merged, so no change has the joined one.
+    call: {
+      ...last.call,
+      message: messages.size === 1 ? last.call.message : [...messages].join(),
+      return: Math.min(...run.map(({ call }) => call.return)),
+    },
     keys: [key],
     plan: () => ({ success: [{ kind: 'add', key, by: totalOf(run) }] }),
     answer: run.some((each) => answerOf(each)) ? { changed: true, mismatch } : 'unknown',

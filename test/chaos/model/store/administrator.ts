@@ -152,9 +152,9 @@ export class Administrator {
     for (let after = String(base); ;) {
       const page = await this.call('Changes', { after, only_namespace: NAMESPACE.namespace });
       for (const change of page.changes ?? []) {
-        const { type, key = '', mod_revision: revision = 0 } = change;
+        const { type, key = '', mod_revision: revision = 0, author, message } = change;
         const entry = type === 'put' ? await this.#stored(change, revision) : undefined;
-        changes.push({ revision, type: type as Change['type'], key, entry });
+        changes.push({ revision, type: type as Change['type'], key, entry, author, message });
       }
       if (!page.more) return changes;
       after = page.next ?? '';

@@ -54,9 +54,10 @@ const CLIENT_METHODS: Methods = {
   async Get(kv, request, options) {
     return wireEntryOf(found(await kv.get(request.key ?? '', readOptionsOf(request, options))));
   },
-  Put(kv, { key = '', value = '', conditions, ...expiry }, options) {
+  Put(kv, { key = '', value = '', conditions, message, ...expiry }, options) {
     const all = {
       ...options,
+      message,
       ...conditionsOf(conditions),
       ...expiryOf(expiry),
     };
@@ -64,20 +65,24 @@ const CLIENT_METHODS: Methods = {
     return kv.putStream(key, new Blob([value], { type: JSON_TYPE }), all);
   },
   async Delete(kv, request, options) {
-    const { key = '', conditions, strict } = request;
+    const { key = '', conditions, strict, message } = request;
     if (!strict && !conditions?.mod_revision_not_in)
-      return { existed: await kv.delete(key, { ...options, ...conditionsOf(conditions) }) };
+      return {
+        existed: await kv.delete(key, { ...options, message, ...conditionsOf(conditions) }),
+      };
     // As in REST, only a strict delete says whether the key existed.
     return { ...(await kv.call('Delete', { ...request, strict: true }, options)), existed: true };
   },
-  Patch: (kv, { key = '', patch, conditions }, options) =>
-    kv.patch(key, JSON.parse(patch), { ...options, ...conditionsOf(conditions) }),
-  async SetTtl(kv, { key = '', ttl_seconds: ttl }, options) {
-    found(await kv.expire(key, ttl || null, options));
+  Patch: (kv, { key = '', patch, conditions, message }, options) =>
+    kv.patch(key, JSON.parse(patch), { ...options, message, ...conditionsOf(conditions) }),
+  async SetTtl(kv, { key = '', ttl_seconds: ttl, message }, options) {
+    found(await kv.expire(key, ttl || null, { ...options, message }));
     return {};
   },
   async DeleteRange(kv, request, options) {
-    return { deleted: await kv.deleteRange(rangeOf(request), options) };
+    return {
+      deleted: await kv.deleteRange(rangeOf(request), { ...options, message: request.message }),
+    };
   },
   async List(kv, request, options) {
     const { limit = 100, cursor, reverse = false } = request;
@@ -98,15 +103,21 @@ const CLIENT_METHODS: Methods = {
   async History(kv, { key = '', limit }, options) {
     const entries = [];
     for await (const entry of kv.history(key, options)) {
-      entries.push({ ...wireEntryOf(entry), ...(entry.removed && { removed: entry.removed }) });
+      const { removed, author, message } = entry;
+      entries.push({
+        ...wireEntryOf(entry),
+        ...(removed && { removed }),
+        ...(author && { author }),
+        ...(message && { message }),
+      });
       if (entries.length === limit) break;
     }
     return { entries };
   },
   async Revisions(kv, { prefix = '', limit }, options) {
     const revisions = [];
-    for await (const { revision, changes } of kv.revisions(prefix, options)) {
-      revisions.push({ revision, changes });
+    for await (const { time: _, changeCount: __, ...revision } of kv.revisions(prefix, options)) {
+      revisions.push(revision);
       if (revisions.length === limit) break;
     }
     return { revisions };
@@ -136,7 +147,10 @@ const CLIENT_METHODS: Methods = {
     const { operations: [only] = [], compare = [], failure = [] } = request;
     if (only?.conditions) return kv.call('Transaction', request, options);
     if (only?.type === 'add') {
-      const number = await kv.increment(only.key ?? '', only.by, options);
+      const number = await kv.increment(only.key ?? '', only.by, {
+        ...options,
+        message: request.message,
+      });
       return { succeeded: true, results: [{ number }] };
     }
     const hasOnlyChecks = compare.every(
@@ -149,7 +163,7 @@ const CLIENT_METHODS: Methods = {
 
 async function commit(
   kv: KvClient,
-  { if_unchanged: ranges = [], compare = [], success = [] }: RequestOf<'Transaction'>,
+  { if_unchanged: ranges = [], compare = [], success = [], message }: RequestOf<'Transaction'>,
   options: CallOptions,
 ): Promise<ReplyOf<'Transaction'>> {
   const atomic = kv.atomic();
@@ -162,7 +176,7 @@ async function commit(
     else if (type === 'get') atomic.get(key);
     else atomic.delete(key);
   }
-  const committed = await atomic.commit(options);
+  const committed = await atomic.commit({ ...options, message });
   const results = (committed.ok ? committed.results : []).map(({ entry, ...result }) => ({
     ...result,
     ...(entry && { entry: committedEntryOf(entry) }),

@@ -35,12 +35,13 @@ export const GRAPHQL_FIELDS: Partial<Record<OperationName, GraphqlField>> = {
   IndexQuery: { name: 'index', selection: listing, reply: page },
   History: {
     name: 'history',
-    selection: `${PAGE} entries: nodes { removed ${ENTRY} }`,
+    selection: `${PAGE} entries: nodes { removed author message ${ENTRY} }`,
     reply: page,
   },
   Revisions: {
     name: 'revisions',
-    selection: 'revision nextCursor oldest revisions { revision changes { type key } }',
+    selection:
+      'revision nextCursor oldest revisions { revision author message changes { type key } }',
   },
   Namespaces: {
     name: 'namespaces',
