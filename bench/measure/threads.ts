@@ -36,8 +36,8 @@ export type Breakdown = readonly Share[];
 
 /** Maps the thread names of Node.js to jobs. A worker is named after its program. */
 const JOBS: Readonly<Record<string, string>> = {
-  MainThread: 'main',
-  V8Worker: 'V8 helpers',
+  'node-MainThread': 'main',
+  'node-V8Worker': 'V8 helpers',
   DelayedTaskSche: 'V8 helpers',
   SignalInspector: 'V8 helpers',
   'libuv-worker': 'thread pool',
