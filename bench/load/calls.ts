@@ -174,7 +174,11 @@ function startRequest(
   shown: Readonly<Record<string, string>> = {},
 ): ClientRequest {
   const body = filledBody(asked);
-  const headers = { ...shown, ...(body.length > 0 && { 'content-length': body.length }) };
+  const headers = {
+    ...shown,
+    ...(body.length > 0 && { 'content-length': body.length }),
+    ...(asked.contentType !== undefined && { 'content-type': asked.contentType }),
+  };
   const ask = http.startsWith('https:') ? secureRequest : request;
   return ask(`${http}${asked.path}`, { method: asked.method, agent, headers }).end(body);
 }
