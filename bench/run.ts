@@ -10,6 +10,7 @@ import { benchIdle } from './idle.ts';
 import { benchIndexes } from './indexes.ts';
 import { benchJobs } from './jobs.ts';
 import { benchLarge } from './large.ts';
+import { benchLight } from './light.ts';
 import { benchLinks } from './links.ts';
 import { benchListings } from './listings.ts';
 import { benchLog } from './log.ts';
@@ -33,6 +34,7 @@ const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<u
   published: benchPublished,
   peers: benchPeers,
   programs: benchPrograms,
+  light: benchLight,
   listings: benchListings,
   links: benchLinks,
   compare: benchCompare,

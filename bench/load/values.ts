@@ -7,7 +7,7 @@ export type ValueKind = 'json' | 'random';
 
 const COUNT_MAX = 1_024;
 const TOTAL_BYTES_MAX = 16 * 1024 * 1024;
-const BYTES_MIN = 64;
+export const BYTES_MIN = 64;
 const WORDS =
   'ready pending running failed image volume mount secret config label owner policy restart network port limit request memory region zone replica service account token session cart order invoice address customer'.split(
     ' ',

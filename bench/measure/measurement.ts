@@ -91,7 +91,8 @@ export async function count(system: System, load: Load, seconds: number): Promis
   return { systemCalls: perRequest(calls), allocatedBytes: perRequest(bytes) };
 }
 
-function openWindow(known: () => readonly NamedProcess[]) {
+/** Measures the CPU use of the load generator, and of everything but it and the `known` processes. */
+export function openWindow(known: () => readonly NamedProcess[]) {
   const start = performance.now();
   const machine = machineCpuMicros();
   const loader = loaderCpuMicros();

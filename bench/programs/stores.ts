@@ -7,6 +7,7 @@ export interface Store {
   get(key: string): Promise<unknown>;
   leaseGet?(key: string): Promise<unknown>;
   put(key: string, document: object): Promise<unknown>;
+  close(): Promise<void> | void;
 }
 
 export async function openStore(target: Target): Promise<Store> {
@@ -23,6 +24,7 @@ function openKvstore({ address, login, usesFetch }: Target): Store {
     get: async (key) => (await kv.get(key))?.value,
     leaseGet: async (key) => (await kv.get(key, { consistency: 'lease' }))?.value,
     put: (key, document) => kv.put(key, document),
+    close: () => kv.close(),
   };
 }
 
@@ -37,6 +39,7 @@ async function openEtcd({ address, login }: Target): Promise<Store> {
   return {
     get: (key) => etcd.get(key).json(),
     put: (key, document) => etcd.put(key).value(JSON.stringify(document)).exec(),
+    close: () => etcd.close(),
   };
 }
 
@@ -50,5 +53,6 @@ async function openNatsKv({ address, login }: Target): Promise<Store> {
   return {
     get: async (key) => (await bucket.get(key))?.json(),
     put: (key, document) => bucket.put(key, JSON.stringify(document)),
+    close: () => connection.close(),
   };
 }

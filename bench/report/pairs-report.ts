@@ -8,13 +8,12 @@ import { round, sum } from '../measure/statistics.ts';
 import type { ClusterPairOptions } from '../pair-options.ts';
 import type { SystemRun } from '../pairs.ts';
 import { KEYS } from '../systems/dialect.ts';
-import { type Machine, machine } from './machine.ts';
+import { machine } from './machine.ts';
 import type { Run } from './pages.ts';
 import { type Row, type Side, summarize } from './pair-summary.ts';
 import { cell, printTable, ratioCell, warn } from './table.ts';
 import { printThreads } from './thread-table.ts';
-
-const OTHER_CPU_PERCENT_MAX = 10;
+import { machineWarnings, otherLoadWarnings } from './warnings.ts';
 
 export interface PairsReportInput {
   readonly benchmark: string;
@@ -148,10 +147,6 @@ function printWorks(rows: readonly Row[], names: readonly string[]): void {
   );
 }
 
-function machineWarnings({ fileSystem }: Machine): readonly string[] {
-  return fileSystem === 'tmpfs' ? ['the data is on tmpfs, where fsync costs nothing'] : [];
-}
-
 function rowWarnings({ work, sides }: Row): readonly string[] {
   return [...sides].flatMap(([name, { errors, restAfterMs, otherCpuPercent, merges }]) => {
     const found: string[] = [];
@@ -160,9 +155,7 @@ function rowWarnings({ work, sides }: Row): readonly string[] {
       found.push('the rounds were too short to include a merge');
     }
     if (restAfterMs.includes('never')) found.push('it did not become idle after the load');
-    if (otherCpuPercent > OTHER_CPU_PERCENT_MAX) {
-      found.push(`something else used ${otherCpuPercent} % of a core`);
-    }
+    found.push(...otherLoadWarnings(otherCpuPercent));
     return found.map((text) => `${name} ${work.name}: ${text}`);
   });
 }

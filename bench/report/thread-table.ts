@@ -1,6 +1,6 @@
 /** A table of what one request of a workload costs each thread, for all systems side by side. */
 import { labelOf, type Share, totalOf } from '../measure/threads.ts';
-import type { Row, ThreadFigures } from './pair-summary.ts';
+import type { ThreadFigures } from './pair-summary.ts';
 import { cell, printTable } from './table.ts';
 
 const COLUMNS = [
@@ -15,7 +15,16 @@ const COLUMNS = [
 /** A thread below this share of its system's CPU gets no row, but is included in `all`. */
 const SHARE_MIN = 0.002;
 
-export function printThreads({ work, sides }: Row): void {
+interface ThreadRow {
+  readonly work: { readonly name: string };
+  readonly sides: ReadonlyMap<
+    string,
+    { readonly byThread: Partial<ThreadFigures> & Pick<ThreadFigures, 'cpuMicros'> }
+  >;
+}
+
+/** `unit` names what the counts were divided by. */
+export function printThreads({ work, sides }: ThreadRow, unit = 'request'): void {
   const systems = [...sides.values()].map(({ byThread }) => byThread);
   const columns = COLUMNS.filter(({ field }) => systems.some((figures) => field in figures));
   const line = (label: string, of: (shares: readonly Share[]) => number | undefined) => [
@@ -32,7 +41,7 @@ export function printThreads({ work, sides }: Row): void {
     .map((label) => line(label, (all) => all.find((one) => labelOf(one) === label)?.perRequest));
   printTable(
     [
-      `${work.name}, per request: ${[...sides.keys()].join(' / ')}`,
+      `${work.name}, per ${unit}: ${[...sides.keys()].join(' / ')}`,
       ...columns.map(({ title }) => title),
     ],
     [...lines, line('all processes', totalOf)],

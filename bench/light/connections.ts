@@ -1,0 +1,92 @@
+/** Gets and puts of JSON documents over REST, GraphQL, or the usual client of a store. */
+import { restSender } from '../load/calls.ts';
+import { openStore } from '../programs/stores.ts';
+import type { RestRequest } from '../systems/dialect.ts';
+import type { System } from '../systems/system.ts';
+import type { Protocol } from './works.ts';
+
+export interface Connection {
+  /** Resolves to the parsed document. */
+  get(key: string): Promise<unknown>;
+  /** Writes the document with this index, and resolves to the revision of the write. */
+  put(key: string, documentIndex: number): Promise<number>;
+  close(): Promise<void> | void;
+}
+
+/** `documents` are the parsed values of the system's dialect. */
+export function connect(
+  system: System,
+  protocol: Protocol,
+  documents: readonly object[],
+  callers: number,
+): Promise<Connection> {
+  if (protocol === 'client') return connectClient(system, documents);
+  return connectHttp(system, protocol, callers);
+}
+
+async function connectClient(system: System, documents: readonly object[]): Promise<Connection> {
+  const client = system.name === 'etcd' ? 'etcd3' : 'kvstore';
+  const store = await openStore({ client, address: (await system.endpoints()).http });
+  return {
+    get: (key) => store.get(key),
+    put: async (key, index) => revisionOf(await store.put(key, documents[index] as object)),
+    close: () => store.close(),
+  };
+}
+
+async function connectHttp(
+  system: System,
+  protocol: Protocol,
+  callers: number,
+): Promise<Connection> {
+  const { dialect } = system;
+  const { send, close } = await restSender(system, callers);
+  const graphql = protocol === 'graphql' ? dialect.graphql?.bind(dialect) : undefined;
+  if (graphql === undefined) {
+    return {
+      async get(key) {
+        const [value] = dialect.restValues('get', await send(dialect.rest('get', key)));
+        return value && parse(value);
+      },
+      put: async (key, index) =>
+        revisionOf(parse(await send(withValue(dialect.rest('put', key), index)))),
+      close,
+    };
+  }
+  return {
+    async get(key) {
+      const entry = graphqlData(await send(graphql('get', key))).key;
+      return entry && parse(entry.text);
+    },
+    put: async (key, index) =>
+      revisionOf(graphqlData(await send(withValue(graphql('put', key), index))).put),
+    close,
+  };
+}
+
+/** Fixes the value of a put, which would otherwise be chosen at random. */
+function withValue(request: RestRequest, index: number): RestRequest {
+  return { ...request, fillings: request.fillings?.slice(index, index + 1) ?? [] };
+}
+
+interface GraphqlData {
+  readonly key?: { readonly text: string } | null;
+  readonly put?: unknown;
+}
+
+/** GraphQL reports errors with status 200. */
+function graphqlData(body: Buffer): GraphqlData {
+  const { data, errors } = parse(body) as { data: GraphqlData; errors?: unknown };
+  if (errors !== undefined) throw new Error(`GraphQL answered ${JSON.stringify(errors)}`);
+  return data;
+}
+
+/** etcd names the revision in a header. Returns NaN if the answer has none. */
+function revisionOf(answer: unknown): number {
+  const { revision, header } = answer as { revision?: unknown; header?: { revision?: unknown } };
+  return Number(revision ?? header?.revision);
+}
+
+function parse(json: Buffer | string): unknown {
+  return JSON.parse(json.toString());
+}
