@@ -38,7 +38,8 @@ const cases: readonly Case[] = [
   ...SINGLE.map((permission) => ({
     name: permission.replace(':', '-'),
     permissions: [permission],
-    may: ({ needs }: Row) => needs.every((need) => need === permission),
+    may: ({ needs, orNeeds }: Row) =>
+      orNeeds === permission || needs.every((need) => need === permission),
   })),
   {
     name: 'own-keys',

@@ -9,6 +9,8 @@ export interface Row {
   readonly request: Readonly<Record<string, unknown>>;
   /** The required permissions. Empty if every user may call the operation. */
   readonly needs: readonly string[];
+  /** A permission that suffices in place of `needs`. */
+  readonly orNeeds?: string;
   /** The operation targets no particular key, so a permission on any key of the namespace is enough. */
   readonly ofAnyKey?: true;
   /** The operation affects the whole namespace, so a permission on a prefix is not enough. */
@@ -96,7 +98,11 @@ export const rows: Readonly<Record<OperationName, Row>> = {
     request: { prefix: 'own/' },
     needs: ['cluster:read', 'kvstore:list', 'kvstore:read'],
   },
-  SchemaValidate: { request: { key, value: 'v' }, needs: ['kvstore:write'] },
+  SchemaValidate: {
+    request: { key, value: 'v' },
+    needs: ['kvstore:write'],
+    orNeeds: 'kvstore:read',
+  },
   SchemaDelete: { request: { prefix: 'none' }, needs: ['cluster:write'] },
   Changes: { request: { prefix: 'own/' }, needs: ['kvstore:list', 'kvstore:read'] },
   SinkAdd: {

@@ -15,7 +15,7 @@ export { initialRules } from './access/initial-rules.ts';
 export type { KeyAccesses, KeyMonitor, SampledKeys } from './access/guard/key-monitor.ts';
 export { keysWithPrefix } from './access/rights/key-range.ts';
 export { type LoginConfig, loginsOf } from './access/logins.ts';
-export { needsOfQuery, needsOfStatus, needsOfWrite } from './access/rights/need.ts';
+export { needsOfGet, needsOfQuery, needsOfStatus, needsOfWrite } from './access/rights/need.ts';
 export { Stores } from './access/stores.ts';
 export type { WriteGate } from './access/guard/write-gate.ts';
 export { AnswerBudget } from './answers/answer-budget.ts';

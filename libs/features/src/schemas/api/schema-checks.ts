@@ -12,6 +12,7 @@ import {
   encodeCursor,
   type Handler,
   validatedNamespace,
+  needsOfGet,
   needsOfQuery,
   needsOfStatus,
   needsOfWrite,
@@ -120,7 +121,7 @@ export const check: Handler<'SchemaCheck'> = async (request, context) => {
   return { checked, violations, revision, warnings };
 };
 
-/** Validates one value as a put would, and requires the same permissions, but writes nothing. */
+/** Validates one value as a put would, but writes nothing. The right to read or to write the key suffices. */
 export const validate: Handler<'SchemaValidate'> = async (request, context) => {
   const { client, principal, timeoutMs } = context;
   const time = new TimeLeft(timeoutMs);
@@ -140,7 +141,8 @@ export const validate: Handler<'SchemaValidate'> = async (request, context) => {
   const refusal =
     checkKey(put.key) ??
     checkValue(value) ??
-    (await client.refusalOfNeeds(needsOfWrite(put, client.definitionKinds), timeoutMs));
+    ((await client.refusalOfNeeds(needsOfGet(put), timeoutMs)) &&
+      (await client.refusalOfNeeds(needsOfWrite(put, client.definitionKinds), timeoutMs)));
   if (refusal !== undefined) return refusal;
   const schemaGate = await context.featureState.get(SchemaGate).open();
   // The result is undefined if no schema covers the key.
