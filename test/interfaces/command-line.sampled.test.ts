@@ -2,6 +2,7 @@
 import { freePort } from '@kvstore/testing';
 import { testEnv } from './command-line/env.ts';
 import { testEnvWatch } from './command-line/env-watch.ts';
+import { testFolders } from './command-line/folders.ts';
 import { testImportAndExport } from './command-line/import-export.ts';
 import { testKeys } from './command-line/keys.ts';
 import { testLock } from './command-line/lock.ts';
@@ -19,6 +20,7 @@ describe('keys', () => testKeys(session));
 describe('usage', () => testUsage(session));
 describe('output', () => testOutput(session));
 describe('import and export', () => testImportAndExport(session));
+describe('apply, revert and history', () => testFolders(session));
 describe('watch', () => testWatch(session));
 describe('watch --batch', () => testWatchBatch(session));
 describe('env', () => testEnv(session));

@@ -26,6 +26,8 @@ import { transferCommands } from './commands/transfers.ts';
 import { traverse } from './commands/traverse.ts';
 import { userCommands } from './commands/users.ts';
 import { watch } from './commands/watch.ts';
+import { apply } from './folders/apply.ts';
+import { revert } from './folders/revert.ts';
 
 const dedicatedCommands: readonly ClientCommand[] = [
   ...keyCommands,
@@ -37,6 +39,8 @@ const dedicatedCommands: readonly ClientCommand[] = [
   ...programCommands,
   ...queueCommands,
   ...transferCommands,
+  apply,
+  revert,
   ...overviewCommands,
   advise,
   init,

@@ -1,6 +1,6 @@
 /** Plans whose wanted state is in the store: the folder's own past, or another folder. */
 import type { KvClient } from '../kv-client.ts';
-import { KvError } from '../model/errors.ts';
+import { invalid } from '../model/checks.ts';
 import { loadContent } from './content.ts';
 import { openListing, type ReadPoint } from './listing.ts';
 import { type FolderPlan, planFolder, type PlanOptions, type WantedKey } from './plan.ts';
@@ -19,18 +19,21 @@ export async function planRevert(
 ): Promise<SourcedPlan> {
   const plan = await planFrom(kv, { prefix, at }, prefix, { prunes: true });
   if (plan.count + plan.sourceCount > 0) return plan;
-  const message = `no key begins with ${JSON.stringify(prefix)}, now or at revision ${plan.sourceRevision}: check the prefix and the namespace`;
-  throw new KvError('KEY_NOT_FOUND', message);
+  throw invalid(
+    `no key begins with ${JSON.stringify(prefix)}, now or at revision ${plan.sourceRevision}: check the prefix and the namespace`,
+  );
 }
 
 /** Makes the folder `prefix` a copy of the folder `from`. Throws `KvError`. */
-export function planCopy(
+export async function planCopy(
   kv: KvClient,
   from: string,
   prefix: string,
   options: PlanOptions,
 ): Promise<SourcedPlan> {
-  return planFrom(kv, { prefix: from, at: {} }, prefix, options);
+  const plan = await planFrom(kv, { prefix: from, at: {} }, prefix, options);
+  if (plan.sourceCount > 0) return plan;
+  throw invalid(`no key begins with ${JSON.stringify(from)}: check the prefix and the namespace`);
 }
 
 async function planFrom(

@@ -1,7 +1,9 @@
 /** Commands that list keys, and their history. */
 import type { KvClient, ReplyOf, RequestOf } from '@kvstore/client';
-import { conflictingOptionsError } from '@kvstore/config';
+import { conflictingOptionsError, UsageError } from '@kvstore/config';
+import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
+import { printFolderHistory } from '../folders/folder-history.ts';
 import type { Row } from '../output.ts';
 import { READ_POINT_OPTIONS, readPointOf } from '../read-point.ts';
 import { CONSISTENCY_OPTION } from '../session.ts';
@@ -106,10 +108,29 @@ function compareUtf8(a: string, b: string): number {
 const history: ClientCommand = {
   name: 'history',
   usage: 'KEY',
-  operations: ['History'],
-  options: CONSISTENCY_OPTION,
-  async run({ kv, output }, { words: [key = ''] }) {
+  operations: ['History', 'Revisions'],
+  summary: 'Lists the versions of a key, or the revisions of a prefix, newest first',
+  options: {
+    prefix: {
+      text: 'KEY is a prefix: lists its revisions, each with its author, message and keys',
+    },
+    patch: { text: 'with --prefix: also shows how the values changed' },
+    limit: { value: 'N', text: 'with --prefix: at most this many revisions' },
+    ...CONSISTENCY_OPTION,
+  },
+  wordsAllowedEmpty: (given) => (given.has('prefix') ? ['KEY'] : []),
+  async run(session, given) {
+    const { kv, output } = session;
+    const [key = ''] = given.words;
+    if (given.has('prefix')) {
+      const limit = given.number('limit', 1) ?? Infinity;
+      return printFolderHistory(session, key, { limit, showsValues: given.has('patch') });
+    }
+    for (const option of ['patch', 'limit'])
+      if (given.has(option)) throw new UsageError(`--${option} needs --prefix`);
+    let hasVersions = false;
     await output.streamRows(kv.history(key, { omitLarge: true }), (entry): Row => {
+      hasVersions = true;
       const json = entry.toJSON();
       if (output.isJson) return { ...json };
       const { mod_revision: revision, updated_at: time, removed, version = '' } = json;
@@ -117,6 +138,7 @@ const history: ClientCommand = {
       const { author = '', message = '' } = json;
       return { revision, time, author, what: removed ?? 'put', version, value, message };
     });
+    if (!hasVersions) notice('the history has no such key. For the keys below it, add --prefix');
   },
 };
 

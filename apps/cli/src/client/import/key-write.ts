@@ -21,6 +21,12 @@ const DEFAULT_CONTENT_TYPE = 'application/octet-stream';
 const REMEMBERED_MINUTES = 60;
 const RETRY_MS_MAX = (REMEMBERED_MINUTES / 2) * 60_000;
 
+interface TypedBytes {
+  readonly value: Uint8Array;
+  readonly contentType?: string | undefined;
+  readonly contentEncoding?: string | undefined;
+}
+
 type Result = 'written' | 'existed' | 'failed';
 
 export class KeyWrite {
@@ -124,7 +130,9 @@ export class KeyWrite {
 }
 
 /** Returns undefined unless the record is plain text. Clients and `env` read both forms alike. */
-export function asJsonString(record: Imported): Imported | undefined {
+export function asJsonString<Text extends TypedBytes>(
+  record: Text,
+): (Text & { readonly contentType: string }) | undefined {
   const { value, contentType, contentEncoding } = record;
   if (contentType !== TEXT_TYPE || contentEncoding !== undefined || !isUtf8(value))
     return undefined;
@@ -132,7 +140,7 @@ export function asJsonString(record: Imported): Imported | undefined {
   return { ...record, value: Buffer.from(json), contentType: 'application/json' };
 }
 
-function isJsonText(value: Uint8Array): boolean {
+export function isJsonText(value: Uint8Array): boolean {
   try {
     JSON.parse(Buffer.from(value).toString());
     return true;

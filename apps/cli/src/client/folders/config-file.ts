@@ -1,0 +1,90 @@
+/** The keys of one file of a folder, by the readers of `import`. */
+import { readFileSync } from 'node:fs';
+import { Limits } from '@kvstore/contract';
+import { DecodeError, decodeText } from '@kvstore/std';
+import { CommandError } from '../../command-error.ts';
+import { ImportFile } from '../import/formats.ts';
+import { type Imported, TEXT_TYPE, Unreadable } from '../import/imported.ts';
+import { openKeyFile } from '../import/key-file.ts';
+import { minifyJson } from '../json-text.ts';
+import { quoted } from '../quoted.ts';
+import { validatedJson } from '../values.ts';
+
+export const FORMAT_BY_EXTENSION = new Map<string, ConfigFormat>([
+  ['.json', 'json'],
+  ['.yaml', 'yaml'],
+  ['.yml', 'yaml'],
+  ['.toml', 'toml'],
+  ['.properties', 'properties'],
+  ['.env', 'env'],
+]);
+export type ConfigFormat = 'json' | 'yaml' | 'toml' | 'properties' | 'env';
+
+export interface ConfigFile {
+  readonly path: string;
+  readonly format: ConfigFormat;
+  readonly size: number;
+}
+
+export interface FileOptions {
+  readonly flattens: boolean;
+  readonly warn: (message: string) => void;
+}
+
+const JSON_TYPE = 'application/json';
+
+/** A key is relative to the file, so the value of a whole file has the empty one. Throws `CommandError`. */
+export async function readConfigFile(file: ConfigFile, options: FileOptions): Promise<Imported[]> {
+  const { path, format } = file;
+  const { flattens } = options;
+  if (file.size > Limits.valueBytesMax)
+    throw new CommandError(`it has more than ${Limits.valueBytesMax} bytes: split it`);
+  // The readers advise --flatten for a file with one member, which is an ordinary document here.
+  const warn = format === 'env' || format === 'properties' ? options.warn : () => undefined;
+  const separator = flattens && format !== 'env' ? '/' : undefined;
+  let records: AsyncIterable<Imported>;
+  if (format === 'json' || format === 'yaml') {
+    const json = await jsonOf(file);
+    if (json !== '' && !json.startsWith('{')) return [document(minifyJson(json))];
+    records = new ImportFile(inOneChunk(json), { format: 'object', separator, warn }).records();
+  } else {
+    records = (await openKeyFile(path, { format, separator, warn })).records();
+  }
+  const members = await Array.fromAsync(records);
+  return flattens ? members : [document(objectOf(members))];
+}
+
+/** Empty for YAML without content. */
+async function jsonOf({ path, format }: ConfigFile): Promise<string> {
+  let text: string;
+  try {
+    // Thousands of small files are read several times faster without streams.
+    text = decodeText(readFileSync(path));
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    throw new CommandError(error instanceof DecodeError ? message : `cannot read it (${code})`);
+  }
+  if (format === 'json') return validatedJson(text, 'invalid JSON');
+  // Imported lazily, because the parser costs start time.
+  const { yamlToJson } = await import('../yaml/yaml-to-json.ts');
+  const choice = { number: undefined, remedy: 'give each document a file of its own' };
+  return yamlToJson(text, (place, cause) => new Unreadable(place, cause), choice).trim();
+}
+
+async function* inOneChunk(text: string): AsyncGenerator<Uint8Array> {
+  yield Buffer.from(text);
+}
+
+function document(value: Uint8Array): Imported {
+  return { place: 'line 1', key: '', value, contentType: JSON_TYPE };
+}
+
+function objectOf(members: readonly Imported[]): Uint8Array {
+  const sources = members.map(({ place, key, value, contentType }) => {
+    const text = Buffer.from(value).toString();
+    if (contentType === JSON_TYPE) return `${JSON.stringify(key)}:${text}`;
+    if (contentType === TEXT_TYPE) return `${JSON.stringify(key)}:${JSON.stringify(text)}`;
+    throw new Unreadable(place, `${quoted(key)} is binary, which JSON cannot hold: add --flatten`);
+  });
+  return Buffer.from(`{${sources.join(',')}}`);
+}

@@ -1,0 +1,71 @@
+/** What `apply` and `revert` do with a plan: validate it, print it, and commit it. */
+import { commitPlan, type FolderPlan, loadContent } from '@kvstore/client/folders';
+import { type Arguments, type Options, UsageError } from '@kvstore/config';
+import { CommandError } from '../../command-error.ts';
+import { notice } from '../../terminal.ts';
+import { ExitCode } from '../exit-codes.ts';
+import { MESSAGE_OPTION, messageOf } from '../message-option.ts';
+import type { Output } from '../output.ts';
+import { folderOf } from '../programs/folder.ts';
+import type { Session } from '../session.ts';
+import { changeLines, changeRow } from './difference.ts';
+import { validated } from './validation.ts';
+
+export const PLAN_OPTIONS: Options = {
+  ...MESSAGE_OPTION,
+  check: { text: 'prints the difference and changes nothing; exits with 3 if there is one' },
+};
+
+/** Refuses a pattern, which would name a folder that nobody reads. */
+export function namedFolder(prefix: string): string {
+  if (!prefix.includes('*')) return folderOf(prefix);
+  throw new UsageError(`a prefix is literal text, so leave the * out of ${prefix}`);
+}
+
+export async function runPlan(
+  { kv, output }: Session,
+  given: Arguments,
+  draft: FolderPlan,
+  defaults?: { readonly message: string },
+): Promise<void> {
+  const plan = await validated(kv, draft);
+  const { prefix, changes, leasedCount, extraCount } = plan;
+  for (const { key, before, after } of changes) {
+    const change = { key, before: before && (await loadContent(before)), after };
+    if (output.isJson) await output.printJson(changeRow(change));
+    else await output.write(`${(await changeLines(change)).join('\n')}\n`);
+  }
+  if (leasedCount > 0) notice(`left alone: ${keys(leasedCount)} with a lease`);
+  if (extraCount > 0)
+    notice(`left alone: ${keys(extraCount)} only in ${prefix}, which --prune deletes`);
+  if (changes.length === 0) return printSummary(output, plan, plan.revision);
+  if (given.has('check')) {
+    const message = `${prefix} differs in ${keys(changes.length)}. Nothing was changed`;
+    throw new CommandError(message, ExitCode.unmet, 'CONDITION_FAILED');
+  }
+  await printSummary(
+    output,
+    plan,
+    await commitPlan(kv, plan, { ...defaults, ...messageOf(given) }),
+  );
+}
+
+function printSummary(
+  output: Output,
+  { prefix, changes }: FolderPlan,
+  revision: number,
+): Promise<void> {
+  const created = changes.filter(({ before }) => before === undefined).length;
+  const deleted = changes.filter(({ after }) => after === undefined).length;
+  const updated = changes.length - created - deleted;
+  if (output.isJson) return output.printJson({ revision, created, updated, deleted });
+  return output.write(
+    changes.length === 0
+      ? `${prefix} has no difference at revision ${revision}\n`
+      : `revision ${revision}: ${created} created, ${updated} updated, ${deleted} deleted\n`,
+  );
+}
+
+function keys(count: number): string {
+  return count === 1 ? '1 key' : `${count} keys`;
+}
