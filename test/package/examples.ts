@@ -16,8 +16,10 @@ const LONG_MS = 300_000;
 const NEST_CLIENTS = 'Inject a client';
 /** Its service and test run only in Vitest. */
 const NEST_GUIDE = 'docs/build/nestjs.md';
-const ENDLESS = 'Configuration';
+const ENDLESS = 'A plain service';
 const NEST_CONFIG = 'A loader for NestJS';
+/** This example needs the keys of its page, so it is only compiled. That of `NEST_CONFIG` runs. */
+const NEST_SERVICE = 'A Nest service';
 /** This example never exits either, so it is only compiled. `client-nest-microservice` runs similar code. */
 const CONSUMER = 'NestJS microservices';
 /** This example is also only compiled. `live-pages` runs it in a browser. */
@@ -154,7 +156,11 @@ export function testExamples(project: string, run: Run, withPrograms: boolean): 
 
   if (!withPrograms) return;
 
-  test.each(programs.filter(({ heading }) => ![ENDLESS, CONSUMER, LIVE_VIEW].includes(heading)))(
+  test.each(
+    programs.filter(
+      ({ heading }) => ![ENDLESS, NEST_SERVICE, CONSUMER, LIVE_VIEW].includes(heading),
+    ),
+  )(
     '$page: $heading',
     async ({ file, heading }) => {
       for (const folder of heading === NEST_CLIENTS ? [esm, commonjs] : [esm]) {
@@ -168,7 +174,7 @@ export function testExamples(project: string, run: Run, withPrograms: boolean): 
   );
 
   test(ENDLESS, async () => {
-    await store.client.put('shared/db', { host: 'db-1', port: 5432 });
+    await store.client.put('prod/shared/db', { host: 'db-1', port: 5432 });
     const file = programs.find(({ heading }) => heading === ENDLESS)?.file;
     const program = spawn(process.execPath, [`out/${file}.js`], { cwd: esm, env: {} });
     const [first] = (await Promise.race([once(program.stdout, 'data'), once(program, 'exit')])) as [

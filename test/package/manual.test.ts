@@ -27,6 +27,7 @@ test('the index links to every page', () => {
 });
 
 test.each([
+  'docs/build/config-from-git.md',
   'docs/start/tutorial.md',
   'docs/build/live-data.md',
   'docs/operate/compose.md',
