@@ -16,6 +16,8 @@ export const YAML_CHARS_MAX = 4 * 1024 * 1024;
 /** The parser's memory, as measured for mappings, lists and long strings. */
 const BYTES_PER_TOKEN = 400;
 const BYTES_PER_CHAR = 32;
+/** The lexer adds a mark before each scalar and document. */
+const TOKENS_PER_CHAR_MAX = 3;
 const USABLE_MEMORY_FRACTION = 0.75;
 
 /** Text from a web page has these where YAML needs a space: in an indent, or after `:` or `-`. */
@@ -100,9 +102,12 @@ export class YamlText {
   }
 
   #requireMemory(memoryBytes: number): void {
-    let neededBytes = BYTES_PER_CHAR * this.#text.length;
-    for (const _ of new Lexer().lex(this.#text)) neededBytes += BYTES_PER_TOKEN;
     const usableBytes = USABLE_MEMORY_FRACTION * memoryBytes;
+    const { length } = this.#text;
+    // Most texts fit however many tokens they have, so these need not be counted.
+    if ((BYTES_PER_CHAR + TOKENS_PER_CHAR_MAX * BYTES_PER_TOKEN) * length <= usableBytes) return;
+    let neededBytes = BYTES_PER_CHAR * length;
+    for (const _ of new Lexer().lex(this.#text)) neededBytes += BYTES_PER_TOKEN;
     if (neededBytes <= usableBytes) return;
     const [needed, usable] = [neededBytes, usableBytes].map((bytes) => Math.round(bytes / 1e6));
     this.refuse(
@@ -112,8 +117,14 @@ export class YamlText {
   }
 }
 
+let knownMemoryBytes: number | undefined;
+
+/** Reading the container's limit takes longer than parsing a small file, so it is read once. */
 function memoryOfProcess(): number {
-  return Math.min(getHeapStatistics().heap_size_limit, containerMemoryBytes() ?? Infinity);
+  return (knownMemoryBytes ??= Math.min(
+    getHeapStatistics().heap_size_limit,
+    containerMemoryBytes() ?? Infinity,
+  ));
 }
 
 /** Such as the document after a last `---`, or one that has only comments. */
