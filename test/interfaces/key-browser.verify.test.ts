@@ -212,6 +212,8 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     const shown = JSON.stringify(CHECKOUT, undefined, 2);
     expect(await page.valueOf('Value')).toBe(shown);
     await page.shows(/regions\/ 3 keys folder banner 26 B text 3 d checkout.json \d+ B json/);
+    await holds(`[...document.querySelector('.editor').shadowRoot.querySelectorAll('.cm-line span')]
+      .some((it) => getComputedStyle(it).color !== getComputedStyle(it.parentElement).color)`);
     await page.look('json');
 
     await page.fill('Value', shown.replace('50,', '50'));

@@ -5,9 +5,14 @@
  * content security policy need not allow inline styles.
  */
 import { defaultKeymap, history, historyKeymap } from '@codemirror/commands';
-import { json } from '@codemirror/lang-json';
-import { yaml } from '@codemirror/lang-yaml';
-import { bracketMatching, HighlightStyle, syntaxHighlighting } from '@codemirror/language';
+import { json, jsonLanguage } from '@codemirror/lang-json';
+import { yaml, yamlLanguage } from '@codemirror/lang-yaml';
+import {
+  bracketMatching,
+  HighlightStyle,
+  LRLanguage,
+  syntaxHighlighting,
+} from '@codemirror/language';
 import { Compartment, EditorState } from '@codemirror/state';
 import { EditorView, highlightSpecialChars, keymap, lineNumbers } from '@codemirror/view';
 import { tags } from '@lezer/highlight';
@@ -24,7 +29,14 @@ export interface Editor {
   readonly destroy: () => void;
 }
 
-const LANGUAGES = { JSON: json(), YAML: yaml() };
+/**
+ * GraphiQL pins an old `@codemirror/language`, so the language packages and the commands get another
+ * copy of it than this file. The first extension lets them indent, and the second lets ours colour.
+ */
+const LANGUAGES = {
+  JSON: [json(), LRLanguage.define({ parser: jsonLanguage.parser })],
+  YAML: [yaml(), LRLanguage.define({ parser: yamlLanguage.parser })],
+};
 
 const COLOURS = HighlightStyle.define([
   { tag: tags.propertyName, color: 'var(--accent)' },
