@@ -1,5 +1,6 @@
 import {
   defaultKeyRange,
+  folderWarnings,
   listablePrefixes,
   hasPermission,
   parsePermissions,
@@ -39,6 +40,14 @@ test('each prefix that may be listed is named once, without those inside it', ()
 
 test('roles apply only within the prefix of their user', () => {
   expect(hasPermission({ ...shop, namespace_prefix: 'app:' }, 'kvstore:read', 'conf')).toBe(false);
+});
+
+test('a pattern that names a folder without a star gets a warning', () => {
+  const others = ['kvstore:*:orders/*', 'kvstore:read:conf', 'kvstore:read:', 'kvstore:*'];
+  expect(folderWarnings([...others, 'kvstore:*:orders/', 'kvstore:list:app:'])).toEqual([
+    expect.stringContaining('write kvstore:*:orders/* instead'),
+    expect.stringContaining('write kvstore:list:app:* instead'),
+  ]);
 });
 
 test('a typed permission may have a space in its pattern', () => {

@@ -72,6 +72,13 @@ function keyPatternsFor({ permissions = [] }: UserAccess, needed: string): reado
   });
 }
 
+/** Warns of each pattern that looks like a folder, but lacks the `*` that makes it a prefix. */
+export function folderWarnings(permissions: readonly string[]): string[] {
+  return permissions
+    .filter((it) => /^kvstore:[^:]+:.*[/:]$/.test(it))
+    .map((it) => `${it} covers only one key. For all keys of that folder, write ${it}* instead.`);
+}
+
 /**
  * Splits a space-separated list of permissions. A key pattern may contain spaces too, so the text
  * is split only before a `service:`.

@@ -4,7 +4,7 @@ import { ActionOutcome, ConfirmButton, Field, Form } from '../parts/controls.tsx
 import { useAction } from '../parts/hooks.ts';
 import type { Fields } from '../parts/links.ts';
 import { PagedTable } from '../parts/paged-table.tsx';
-import { parsePermissions } from '../permissions.ts';
+import { folderWarnings, parsePermissions } from '../permissions.ts';
 import { describeRoleChange } from './changes.ts';
 import { EditButton } from './edit-button.tsx';
 
@@ -21,12 +21,14 @@ export function Roles({ kv, roles, onChanged }: RolesProps) {
   const create = async ({ role = '', permissions: text }: Fields): Promise<string> => {
     const permissions = parsePermissions(text);
     const { warnings = [] } = await kv.call('RoleSet', { role, permissions, if_exists: false });
-    return [`The role ${role} was created with ${permissions.join(' ')}.`, ...warnings].join(' ');
+    const result = `The role ${role} was created with ${permissions.join(' ')}.`;
+    return [result, ...warnings, ...folderWarnings(permissions)].join(' ');
   };
   const edit = async ({ name: role = '', permissions: before = [] }: Role, fields: Fields) => {
     const permissions = parsePermissions(fields['permissions']);
     const { warnings = [] } = await kv.call('RoleSet', { role, permissions, if_exists: true });
-    action.report([describeRoleChange(role, before, permissions), ...warnings].join(' '));
+    const result = describeRoleChange(role, before, permissions);
+    action.report([result, ...warnings, ...folderWarnings(permissions)].join(' '));
   };
   const remove = async (role: string): Promise<string> => {
     await kv.call('RoleDelete', { role });
@@ -43,6 +45,7 @@ export function Roles({ kv, roles, onChanged }: RolesProps) {
           onSave={(fields) => edit(role, fields)}
         >
           <PermissionsField defaultValue={permissions.join(' ')} />
+          <PrefixHint />
         </EditButton>
         <ConfirmButton
           label="Delete"
@@ -79,7 +82,17 @@ export function Roles({ kv, roles, onChanged }: RolesProps) {
         <PermissionsField defaultValue="" />
         <button>Save role</button>
       </Form>
+      <PrefixHint />
     </>
+  );
+}
+
+function PrefixHint() {
+  return (
+    <p class="faint">
+      A prefix ends with a star: <code>kvstore:*:orders/*</code> covers all keys of the folder{' '}
+      <code>orders/</code>. Without the last star, it names one key.
+    </p>
   );
 }
 
