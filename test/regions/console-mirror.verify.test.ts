@@ -35,6 +35,8 @@ import { temporaryDirectory } from '../support/temporary-directory.ts';
       await page.shows('put live/a copied');
       await page.open(standby.url, '#keys');
       await page.shows(/Not the primary[^]*live\//);
+      await page.click('Folder history');
+      await page.shows('live/a created Open + copied');
       await page.open(primary.url, '#sinks');
       await page.shows('pull all holds history');
       await page.open(standby.url, '#cluster');

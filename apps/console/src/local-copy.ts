@@ -5,7 +5,7 @@
 import { useEffect, useState } from 'preact/hooks';
 
 const HAS_CONSISTENCY =
-  /\/api\/v1\/(?:keys|history|namespaces|indexes|usage|aggregate|series|batch\/get)[/?]/;
+  /\/api\/v1\/(?:keys|history|revisions|namespaces|indexes|usage|aggregate|series|batch\/get)[/?]/;
 
 const changes = new EventTarget();
 let isLocalCopy = false;

@@ -1,9 +1,13 @@
-/** Entry point of the editor bundle, which is loaded lazily when the first value is opened. */
+/**
+ * Entry point of the editor bundle, which is loaded lazily when the first value or the history of a
+ * folder is opened.
+ */
 import { diffLines } from 'diff';
+import { renderPast } from '../history/past.tsx';
 import { createEditor } from './code-mirror.ts';
 import { formatYaml, yamlError } from './yaml.ts';
 
-const editorModule = { createEditor, diffLines, formatYaml, yamlError };
+const editorModule = { createEditor, diffLines, formatYaml, renderPast, yamlError };
 
 export type EditorModule = typeof editorModule;
 

@@ -8,6 +8,7 @@ test.each(['a/b', 'a/', '..', '100%2F', 'a+b &c=d?#', ' 🙂\n'])('a link leads 
       { prefix: name },
       { prefix: '', key: name },
       { prefix: '', order: 'newest' as const },
+      { prefix: name, show: 'history' as const },
     ]) {
       const address = { namespace: 'default', separator, ...place };
       const { hash } = new URL(linkTo(address), 'http://127.0.0.1');

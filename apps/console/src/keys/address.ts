@@ -8,6 +8,8 @@ export interface Address {
   readonly separator: string;
   /** Without it, the keys are sorted by name. */
   readonly order?: 'newest' | undefined;
+  /** What is shown of the folder in place of its keys. */
+  readonly show?: 'history' | 'deleted' | undefined;
   /** The key that is open. */
   readonly key?: string | undefined;
 }
@@ -20,7 +22,8 @@ export function addressOf(query: string, home: Pick<Address, 'namespace' | 'pref
   const separator = fields.get('separator') ?? '/';
   const prefix = fields.get('prefix') ?? folderOf(key ?? '', separator);
   const order = fields.get('order') === 'newest' ? 'newest' : undefined;
-  return { namespace: fields.get('namespace') || 'default', prefix, separator, order, key };
+  const show = (['history', 'deleted'] as const).find((it) => it === fields.get('show'));
+  return { namespace: fields.get('namespace') || 'default', prefix, separator, order, show, key };
 }
 
 /**
@@ -34,6 +37,7 @@ export function linkTo(address: Pick<Address, 'namespace'> & Partial<Address>): 
     ...(separator !== '/' && { separator }),
     ...((key === undefined || prefix !== folderOf(key, separator)) && { prefix }),
     ...(address.order !== undefined && { order: address.order }),
+    ...(address.show !== undefined && { show: address.show }),
     ...(key !== undefined && { key }),
   });
   // Keep `/` and `:` unescaped, so that the link is readable.

@@ -1,9 +1,10 @@
 /** Shows all that a refused write would replace, and offers to repeat it. */
 import type { Entry } from '@kvstore/client';
-import { formatBytes, formatTime } from '../parts/format.ts';
+import { formatBytes } from '../parts/format.ts';
 import { Difference } from './difference.tsx';
-import { type Changes, type Tag, textOf } from './editable.ts';
+import { type Changes, textOf } from './editable.ts';
 import type { Conflict } from './editing.ts';
+import { ABSENT, expiryOf, type KeyState, metadataOf, storedState } from './key-state.ts';
 
 interface ConflictProps {
   readonly conflict: Conflict;
@@ -42,21 +43,6 @@ export function ConflictNotice(props: ConflictProps) {
   );
 }
 
-/** A state of a key as two texts that can be compared by line. */
-interface KeyState {
-  readonly value: string;
-  readonly metadata: string;
-}
-
-const ABSENT: KeyState = { value: '', metadata: '' };
-
-function storedState(entry: Entry, expiry = expiryOf(entry)): KeyState {
-  return {
-    value: textOf(entry) ?? `(${formatBytes(entry.size)}, of revision ${entry.revision})`,
-    metadata: metadataOf(entry.contentType, Object.entries(entry.tags), expiry),
-  };
-}
-
 function proposedState({ conflict, opened, fields }: ConflictProps): KeyState {
   const { entry: theirs, intent } = conflict;
   const ttl = fields.ttl.trim();
@@ -80,14 +66,4 @@ function proposedState({ conflict, opened, fields }: ConflictProps): KeyState {
         metadata: metadataOf(fields.contentType, fields.tags, expiry),
       };
   }
-}
-
-function expiryOf(entry: Entry | undefined): string {
-  if (entry?.lease) return `lease ${entry.lease}`;
-  return entry?.expiresAt ? `expires ${formatTime(entry.expiresAt)}` : 'time to live none';
-}
-
-function metadataOf(contentType: string, tags: readonly Tag[], expiry: string): string {
-  const tagLines = tags.map((tag) => `tag ${tag.join('=')}`).toSorted();
-  return [`content type ${contentType}`, expiry, ...tagLines].join('\n');
 }

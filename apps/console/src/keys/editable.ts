@@ -33,6 +33,8 @@ export interface Changes {
   readonly contentType?: string;
   readonly ttl?: string;
   readonly tags?: readonly Tag[];
+  /** The message of the next write or delete. */
+  readonly message?: string;
 }
 
 const EMPTY_TEXT: EditableText = {

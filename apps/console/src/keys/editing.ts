@@ -79,6 +79,7 @@ export function useEditing({ session, place, onChanged }: KeyProps, initial: Key
     contentType: latestKnown?.contentType ?? proposedType(place.key, draft?.changes.text ?? ''),
     ttl: '',
     tags: Object.entries(latestKnown?.tags ?? {}),
+    message: '',
   };
   const fields = { ...unchanged, ...draft?.changes };
 
@@ -107,7 +108,7 @@ export function useEditing({ session, place, onChanged }: KeyProps, initial: Key
       throw new Error('The time to live of this key cannot be kept. Enter one, or "none".');
     }
     // `replaceOptions` makes the write conditional on `base`.
-    const putOptions = { ...replaceOptions(versions, ttl), ...options };
+    const putOptions = { ...replaceOptions(versions, ttl), ...options, message: fields.message };
     const { version, revision } = await kv.putStream(place.key, value, putOptions);
     return `Saved as version ${version}, at revision ${revision}.`;
   };
@@ -128,7 +129,7 @@ export function useEditing({ session, place, onChanged }: KeyProps, initial: Key
     return write(await blobOf(old), { ...encodingOf(old), contentType, tags });
   };
   const remove = async (): Promise<string> => {
-    await kv.delete(place.key, { ifRevision: base?.revision ?? 0 });
+    await kv.delete(place.key, { ifRevision: base?.revision ?? 0, message: fields.message });
     return 'Deleted.';
   };
   // Resolves with a notice for the user.
@@ -161,6 +162,8 @@ export function useEditing({ session, place, onChanged }: KeyProps, initial: Key
     action,
     edit,
     isChanged: draft !== undefined,
+    // Every action uses the message, so none of them loses it.
+    hasEdits: Object.keys(draft?.changes ?? {}).some((name) => name !== 'message'),
     reload: () => action.run(refresh),
     request: (intent: Intent) =>
       conflict ? setConflict({ ...conflict, intent }) : runWrite(intent),

@@ -1,6 +1,6 @@
 /** Lists the versions of a key, and shows the diff between any two. */
 import type { Entry } from '@kvstore/client';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { ErrorNotice, Table } from '../parts/controls.tsx';
 import { formatTime } from '../parts/format.ts';
 import { useAction, useLoaded } from '../parts/hooks.ts';
@@ -14,10 +14,13 @@ interface HistoryProps {
   readonly place: KeyLocation;
   /** Undefined if the user may not write the key. */
   readonly onRestore: ((version: Entry) => void) | undefined;
+  /** Receives the newest version, which may be a removal. */
+  readonly onLoaded: (newest: Entry | undefined) => void;
 }
 
-export function History({ session, place, onRestore }: HistoryProps) {
+export function History({ session, place, onRestore, onLoaded }: HistoryProps) {
   const firstPage = useLoaded(() => fetchVersions(session, place), []);
+  useEffect(() => onLoaded(firstPage.value?.entries[0]), [firstPage.value]);
   const [mergedPages, setMergedPages] = useState<Versions>();
   const [chosen, setChosen] = useState<{ from?: Entry; to?: Entry }>({});
   const action = useAction();
@@ -51,7 +54,17 @@ export function History({ session, place, onRestore }: HistoryProps) {
           ['#Revision', ({ revision }) => revision],
           // `removed` is 'delete' or 'expire', and is shown as "deleted" or "expired".
           ['Change', ({ removed, version }) => (removed ? `${removed}d` : `version ${version}`)],
-          ['Time', ({ updatedAt }) => formatTime(updatedAt)],
+          [
+            entries?.some(({ author }) => author) ? 'Time and author' : 'Time',
+            ({ updatedAt, author, message }) => (
+              <>
+                {formatTime(updatedAt)}
+                {author && ' · '}
+                <bdi class="prose">{author}</bdi>
+                {message && <div class="prose faint">{message}</div>}
+              </>
+            ),
+          ],
           onRestore !== undefined && [
             'Actions',
             (entry) =>

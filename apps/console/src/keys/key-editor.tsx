@@ -76,6 +76,7 @@ function Editor({
   const { entry, base, conflict, editable, fields, isChanged, action, edit } = editing;
   const { text, contentType, ttl, tags } = fields;
   const [confirmation, setConfirmation] = useState<Confirmation>();
+  const [newestVersion, setNewestVersion] = useState<Entry>();
   const mayWrite = base
     ? hasPermission(session.access, 'kvstore:write', place.key)
     : mayCreate(session.access, place.key);
@@ -101,7 +102,7 @@ function Editor({
     setConfirmation({
       answer,
       onConfirm,
-      text: question + (isChanged ? ' Your unsaved changes will be lost.' : ''),
+      text: question + (editing.hasEdits ? ' Your unsaved changes will be lost.' : ''),
     });
   const confirmSyntaxThen = (onConfirm: () => void): void => {
     // With a schema there is no point in asking, because the store rejects the value itself.
@@ -128,7 +129,7 @@ function Editor({
   return (
     <>
       <p class="faint facts-line">
-        {entry ? metadataLine(entry, mayWrite) : 'This key does not exist yet.'}
+        {entry ? metadataLine(entry, mayWrite) : absenceLine(newestVersion)}
       </p>
       {entry && <Image of={entry} />}
       <Form stacked onSubmit={save}>
@@ -203,6 +204,16 @@ function Editor({
               </button>
             )}
             {mayWrite && <FileButton label="Replace with file" onFiles={replaceWithFile} />}
+            {mayWrite && (
+              <Field
+                label="Message"
+                name="message"
+                placeholder="optional"
+                disabled={action.isRunning}
+                value={fields.message}
+                onText={(message) => edit({ message })}
+              />
+            )}
             {mayWrite && base && (
               <button type="button" class="destructive apart" onClick={remove}>
                 Delete
@@ -227,6 +238,7 @@ function Editor({
           session={session}
           place={place}
           onRestore={mayWrite ? restore : undefined}
+          onLoaded={setNewestVersion}
         />
       )}
     </>
@@ -249,6 +261,13 @@ function metadataLine(entry: Entry, hasEditFields: boolean): string {
   ]
     .filter(Boolean)
     .join(' · ');
+}
+
+/** Says why the key does not exist, as far as its history knows. */
+function absenceLine(newest: Entry | undefined): string {
+  if (newest?.removed === undefined) return 'This key does not exist.';
+  const verb = newest.removed === 'expire' ? 'expired' : 'was deleted';
+  return `This key ${verb} at ${formatTime(newest.updatedAt)}. Its earlier versions are below.`;
 }
 
 async function download(entry: Entry): Promise<void> {

@@ -7,8 +7,9 @@ import { Field, Form, Select } from '../parts/controls.tsx';
 import { useLoaded } from '../parts/hooks.ts';
 import { defaultKeyRange, listablePrefixes, hasPermission } from '../permissions.ts';
 import type { Session } from '../session.ts';
-import { type Address, addressOf, foldersOf, linkTo } from './address.ts';
+import { type Address, addressOf, folderOf, foldersOf, linkTo } from './address.ts';
 import { FolderActions } from './folder-actions.tsx';
+import { FolderPast } from './folder-past.tsx';
 import { KeyEditor } from './key-editor.tsx';
 import { KeyList } from './key-list.tsx';
 
@@ -16,21 +17,34 @@ export function KeysView({ session, query }: { session: Session; query: string }
   const { kv, access } = session;
   const listable = listablePrefixes(access);
   const address = addressToShow(query, access, listable);
-  const { namespace, prefix, separator, order, key } = address;
+  const { namespace, prefix, separator, order, show, key } = address;
   const [changeCount, setChangeCount] = useState(0);
   const onChanged = (): void => setChangeCount((it) => it + 1);
+  // Counts the folder's actions that may have changed the open key. Each opens the editor again.
+  const [editorRound, setEditorRound] = useState(0);
+  const onFolderChanged = (): void => {
+    onChanged();
+    if (key?.startsWith(folderOf(prefix, separator))) setEditorRound((it) => it + 1);
+  };
+  const mayReadPast = ['kvstore:list', 'kvstore:read'].every((needed) =>
+    hasPermission(access, needed, prefix),
+  );
+  const isPastShown = mayReadPast && show !== undefined;
   const namespaces = useLoaded(() => kv.call('Namespaces', {}), [kv]);
-  const folderLink = linkTo({ namespace, prefix, separator, order });
+  const folderLink = linkTo({ namespace, prefix, separator, order, show });
   const openFolder = (fields: Readonly<Record<string, string>>): void => {
-    const link = linkTo({ ...fields, namespace: fields['namespace'] || 'default', order });
+    const link = linkTo({ ...fields, namespace: fields['namespace'] || 'default', order, show });
     // The URL may stay the same, so reload the listing explicitly.
     if (link === folderLink) onChanged();
     location.hash = link;
   };
   return (
     <div class={key === undefined ? 'browser' : 'browser open'}>
-      <Path address={address} />
-      <section aria-label="Keys" key={folderLink}>
+      <div class="path">
+        <Path address={address} />
+        {mayReadPast && <FolderTabs address={address} />}
+      </div>
+      <section aria-label="Keys" key={linkTo({ namespace, prefix, separator, order })}>
         <Form onSubmit={openFolder}>
           <Field
             label="Namespace"
@@ -47,8 +61,17 @@ export function KeysView({ session, query }: { session: Session; query: string }
           />
           <button>List</button>
         </Form>
-        <FolderActions session={session} address={address} onChanged={onChanged} />
-        {hasPermission(access, 'kvstore:list') && (
+        {isPastShown ? (
+          <FolderPast
+            session={session}
+            address={address}
+            writeCount={changeCount}
+            onChanged={onFolderChanged}
+          />
+        ) : (
+          <FolderActions session={session} address={address} onChanged={onFolderChanged} />
+        )}
+        {!isPastShown && hasPermission(access, 'kvstore:list') && (
           <KeyList
             session={session}
             address={address}
@@ -61,7 +84,7 @@ export function KeysView({ session, query }: { session: Session; query: string }
       </section>
       {key !== undefined && (
         <KeyEditor
-          key={linkTo({ namespace, key })}
+          key={`${editorRound} ${linkTo({ namespace, key })}`}
           session={session}
           place={{ namespace, key }}
           onChanged={onChanged}
@@ -89,6 +112,27 @@ function prefixesBelow(parent: string, prefixes: readonly string[]): string[] {
   return prefixes.filter((it) => it !== parent && it.startsWith(parent));
 }
 
+const TABS = [
+  [undefined, 'Current keys'],
+  ['deleted', 'Deleted keys'],
+  ['history', 'Folder history'],
+] as const;
+
+function FolderTabs({ address }: { address: Address }) {
+  return (
+    <nav aria-label="Views of the folder">
+      {TABS.map(([show, title]) => (
+        <a
+          href={linkTo({ ...address, show, key: undefined })}
+          aria-current={show === address.show ? 'page' : undefined}
+        >
+          {title}
+        </a>
+      ))}
+    </nav>
+  );
+}
+
 /**
  * Breadcrumbs. Each link shows what its folder adds to the parent's prefix, and the root shows the
  * namespace.
@@ -96,7 +140,7 @@ function prefixesBelow(parent: string, prefixes: readonly string[]): string[] {
 function Path({ address }: { address: Address }) {
   const folders = ['', ...foldersOf(address)];
   return (
-    <p class="path key" role="navigation" aria-label="Folders">
+    <p class="key" role="navigation" aria-label="Folders">
       {folders.map((prefix, at) => (
         <a href={linkTo({ ...address, prefix, key: undefined })}>
           {prefix.slice(folders[at - 1]?.length) || address.namespace}

@@ -22,16 +22,18 @@ export interface Versions {
 const PAGE_SIZE = 20;
 const QUERY = `query ($namespace: String, $key: String!, $cursor: String, $consistency: Consistency) {
   history(namespace: $namespace, key: $key, first: ${PAGE_SIZE}, after: $cursor, consistency: $consistency) {
-    nodes { key version mod_revision: modRevision updated_at: updatedAt removed text }
+    nodes { key version mod_revision: modRevision updated_at: updatedAt removed text author message }
     pageInfo { hasNextPage endCursor }
   }
 }`;
+
+type NullableField = 'removed' | 'text' | 'author' | 'message';
 
 interface GraphqlAnswer {
   readonly errors?: readonly { message: string; extensions: { code: KvErrorCode } }[];
   readonly data: {
     readonly history: {
-      readonly nodes: readonly { key: string; removed: string | null; text: string | null }[];
+      readonly nodes: readonly ({ key: string } & Record<NullableField, string | null>)[];
       readonly pageInfo: { readonly hasNextPage: boolean; readonly endCursor: string };
     };
   };
@@ -83,7 +85,8 @@ async function fetchViaGraphql(
   const { errors: [error] = [], data } = (await answer.json()) as GraphqlAnswer;
   if (error !== undefined) throw new KvError(error.extensions.code, error.message);
   const { nodes, pageInfo } = data.history;
-  const entries = nodes.map(({ removed, text, ...json }) => {
+  const entries = nodes.map(({ removed, text, author, message, ...fields }) => {
+    const json = { ...fields, ...(author && { author }), ...(message && { message }) };
     if (removed !== null) return new Entry({ ...json, removed: removed.toLowerCase() });
     // `text` is null if the value is not available as text. The entry is then marked as binary,
     // without its value.

@@ -71,6 +71,7 @@ interface FieldProps {
   readonly placeholder?: string;
   readonly autocomplete?: 'username' | 'new-password';
   readonly required?: boolean;
+  readonly disabled?: boolean;
   readonly choices?: readonly string[] | undefined;
 }
 

@@ -1,0 +1,107 @@
+/** The revisions of a folder and its subfolders, the newest first, beside the details of one. */
+import { useMemo, useState } from 'preact/hooks';
+import { folderOf } from '../keys/address.ts';
+import { formatTime, plural } from '../parts/format.ts';
+import { hasPermission } from '../permissions.ts';
+import { LogEnd, useLog } from './log-end.tsx';
+import type { PastProps } from './past-props.ts';
+import { RevertDialog } from './revert-dialog.tsx';
+import { classify, RevisionDetails } from './revision-details.tsx';
+import { type Revision, RevisionReader } from './revision-log.ts';
+
+const PAGE_REVISIONS = 50;
+
+export function FolderHistory({ session, address, writeCount, onChanged }: PastProps) {
+  const { namespace, prefix, separator } = address;
+  const kv = useMemo(() => session.kv.namespace(namespace), [session.kv, namespace]);
+  const reader = useMemo(
+    () =>
+      new RevisionReader({
+        kv,
+        prefix,
+        pageSize: PAGE_REVISIONS,
+        stepItems: PAGE_REVISIONS,
+        itemsOf: (revisions) => revisions,
+      }),
+    [kv, prefix, writeCount],
+  );
+  const loaded = useLog(reader);
+  const [chosen, setChosen] = useState<number>();
+  /** The revision to revert to, set while the dialog is open. */
+  const [target, setTarget] = useState<number>();
+  const [notice, setNotice] = useState<string>();
+  const revisions = loaded.log?.items ?? [];
+  const shown = revisions.find(({ revision }) => revision === chosen) ?? revisions[0];
+  const mayRevert = hasPermission(session.access, 'kvstore:write', prefix);
+  const onReverted = (result: string): void => {
+    setNotice(result);
+    setTarget(undefined);
+    setChosen(undefined);
+    onChanged();
+  };
+  return (
+    <>
+      <p role="status">{notice}</p>
+      <div class="past">
+        <section class="revisions" aria-label="Revisions">
+          {revisions.map((each) => (
+            <button
+              key={each.revision}
+              aria-current={each === shown}
+              onClick={() => setChosen(each.revision)}
+            >
+              <Summary of={each} folder={folderOf(prefix, separator)} />
+            </button>
+          ))}
+          {loaded.log && revisions.length === 0 && (
+            <p class="faint">
+              {loaded.log.cursor
+                ? 'No changes in the newest revisions.'
+                : 'No changes in the history.'}
+            </p>
+          )}
+          <LogEnd of={loaded} session={session} older="Older revisions" />
+        </section>
+        {shown && (
+          <RevisionDetails
+            key={shown.revision}
+            kv={kv}
+            of={shown}
+            onRevert={mayRevert ? setTarget : undefined}
+          />
+        )}
+      </div>
+      {target !== undefined && (
+        <RevertDialog
+          kv={kv}
+          prefix={prefix}
+          revision={target}
+          onReverted={onReverted}
+          onConflict={onChanged}
+          onClose={() => setTarget(undefined)}
+        />
+      )}
+    </>
+  );
+}
+
+/** Without a message, the title says what has changed. */
+function Summary({ of, folder }: { of: Revision; folder: string }) {
+  const { revision, time, author, message, changes: [first = {}] = [], change_count = 0 } = of;
+  const changed =
+    change_count === 1
+      ? `${first.key?.slice(folder.length) || first.key} ${classify(first).verb}`
+      : plural(change_count, 'key');
+  return (
+    <>
+      <span>{message ?? changed}</span>
+      <span class="faint number">{revision}</span>
+      <span class="faint facts-line">
+        <bdi>{author}</bdi>
+        {author && message && ' · '}
+        {message && changed}
+      </span>
+      <span class="faint facts-line">{formatTime(time)}</span>
+    </>
+  );
+}
