@@ -10,11 +10,9 @@ let kv: KvClient;
 
 beforeEach(async () => {
   gateway = await new GatewayHarness().start();
-  gateway.client.nowMs = Date.now();
   kv = new KvClient(`http://127.0.0.1:${gateway.gateway.httpPort}`, { timeout: '60s' });
 });
 afterEach(async () => {
-  jest.restoreAllMocks();
   await kv.close();
   await gateway.close();
 });
@@ -63,13 +61,16 @@ test('a revert and a copy give the wanted state, and write only what differs', a
 });
 
 test('a revert brings back a large value and a time to live, but no key with a lease or a past expiry', async () => {
+  gateway.client.nowMs = Date.now() - 7_200_000;
   const { lease = 0 } = await kv.call('LeaseGrant', { ttl_seconds: 86_400 });
   const large = 'x'.repeat(400_000);
   await kv.put('app/large', large);
-  await kv.put('app/timed', 1, { ttl: '1h' });
+  await kv.put('app/passed', 1, { ttl: '1h' });
+  await kv.put('app/timed', 1, { ttl: '3h' });
   const { revision } = await kv.put('app/leased-then', 1, { lease });
   const { expiresAt } = (await kv.get('app/timed')) ?? {};
   await kv.deleteRange('app/');
+  gateway.client.nowMs += 7_200_000;
   await kv.put('app/leased-now', 1, { lease });
   const plan = await planRevert(kv, 'app/', { revision });
   expect(plan).toMatchObject({
@@ -81,10 +82,6 @@ test('a revert brings back a large value and a time to live, but no key with a l
   expect((await kv.get('app/timed'))?.expiresAt?.getTime()).toBeLessThanOrEqual(
     Number(expiresAt) + 1_000,
   );
-
-  jest.spyOn(Date, 'now').mockReturnValue(Number(expiresAt));
-  const later = await planRevert(kv, 'app/', { revision });
-  expect(later.changes).toMatchObject([{ key: 'app/timed', after: undefined }]);
 });
 
 test('a plan is not written if somebody has written in its folder meanwhile', async () => {

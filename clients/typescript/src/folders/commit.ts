@@ -3,6 +3,7 @@ import type { Atomic } from '../keys/atomic.ts';
 import type { KvClient } from '../kv-client.ts';
 import { KvError } from '../model/errors.ts';
 import { type FolderPlan, tooLargeError } from './plan.ts';
+import { StoreClock } from './store-clock.ts';
 
 /** Returns the new revision. Throws `KvError`: `CONDITION_FAILED` if the folder has changed. */
 export async function commitPlan(
@@ -10,6 +11,7 @@ export async function commitPlan(
   { prefix, revision, count, changes }: FolderPlan,
   options?: Parameters<Atomic['commit']>[0],
 ): Promise<number> {
+  const clock = new StoreClock(kv);
   const atomic = kv.atomic().checkRange(prefix, { revision, count });
   for (const { key, before, after } of changes) {
     if (after === undefined) {
@@ -17,11 +19,12 @@ export async function commitPlan(
       continue;
     }
     const { bytes, contentType, contentEncoding, tags = before?.tags ?? {}, expiresAt } = after;
+    const ttlMs = expiresAt && (await clock.msUntil(expiresAt.getTime()));
     atomic.set(key, bytes, {
       contentType,
       tags,
       ...(contentEncoding !== undefined && { contentEncoding }),
-      ...(expiresAt && { ttl: Math.max(1, Math.ceil((expiresAt.getTime() - Date.now()) / 1_000)) }),
+      ...(ttlMs !== undefined && { ttl: Math.max(1, Math.ceil(ttlMs / 1_000)) }),
     });
   }
   const committed = await atomic.commit(options).catch((error: unknown) => {

@@ -4,6 +4,7 @@ import { invalid } from '../model/checks.ts';
 import { loadContent } from './content.ts';
 import { openListing, type ReadPoint } from './listing.ts';
 import { type FolderPlan, planFolder, type PlanOptions, type WantedKey } from './plan.ts';
+import { StoreClock } from './store-clock.ts';
 
 export interface SourcedPlan extends FolderPlan {
   /** The revision at which the wanted state was read, and the number of its keys. */
@@ -43,12 +44,13 @@ async function planFrom(
   options: PlanOptions,
 ): Promise<SourcedPlan> {
   const { revision, entries } = await openListing(kv, source.prefix, source.at);
+  const clock = new StoreClock(kv);
   let sourceCount = 0;
   async function* wanted(): AsyncGenerator<WantedKey, void> {
     for await (const entry of entries) {
       sourceCount += 1;
       // A key whose time has passed must not come back to life.
-      if (entry.expiresAt !== undefined && entry.expiresAt.getTime() <= Date.now()) continue;
+      if (entry.expiresAt && (await clock.msUntil(entry.expiresAt.getTime())) <= 0) continue;
       const key = prefix + entry.key.slice(source.prefix.length);
       yield { key, content: entry.lease === undefined ? await loadContent(entry) : 'leased' };
     }

@@ -35,7 +35,7 @@ import { type Source, withSource } from '../import/source.ts';
 import { ImportWriter } from '../import/writer.ts';
 import type { Row } from '../output.ts';
 import { Progress } from '../progress.ts';
-import { StoreClock } from '../store-clock.ts';
+import { StoreClock } from '@kvstore/client/folders';
 import { READ_POINT_OPTIONS, readPointOf } from '../read-point.ts';
 import { CONSISTENCY_OPTION } from '../session.ts';
 

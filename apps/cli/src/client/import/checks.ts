@@ -17,7 +17,7 @@ import { CommandError } from '../../command-error.ts';
 import { exitCodeOf } from '../exit-codes.ts';
 import { quoted } from '../quoted.ts';
 import { causeOf } from '../partial-failure.ts';
-import type { StoreClock } from '../store-clock.ts';
+import type { StoreClock } from '@kvstore/client/folders';
 import { type Imported, Unreadable, utf8Of } from './imported.ts';
 
 export interface ImportTarget {

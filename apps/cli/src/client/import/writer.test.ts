@@ -1,6 +1,6 @@
 import { type KvClient, KvError } from '@kvstore/client';
 import { Progress } from '../progress.ts';
-import { StoreClock } from '../store-clock.ts';
+import { StoreClock } from '@kvstore/client/folders';
 import { ImportWriter } from './writer.ts';
 
 /**

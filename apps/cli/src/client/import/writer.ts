@@ -9,7 +9,7 @@ import { ExitCode } from '../exit-codes.ts';
 import { quoted } from '../quoted.ts';
 import type { Progress } from '../progress.ts';
 import { isRateLimited, LIMIT_WAITS_MAX, waitForLimit } from '../rate-limit.ts';
-import type { StoreClock } from '../store-clock.ts';
+import type { StoreClock } from '@kvstore/client/folders';
 import { writeFailedError } from './checks.ts';
 import type { Imported } from './imported.ts';
 import { KeyWrite } from './key-write.ts';

@@ -2,7 +2,7 @@
  * The store's clock, which determines when keys expire. The time is fetched once, on first use, and
  * then advanced with the local monotonic clock.
  */
-import type { KvClient } from '@kvstore/client';
+import type { KvClient } from '../kv-client.ts';
 
 export class StoreClock {
   /** Whether this machine's clock was used instead, as in a dry run. */
