@@ -27,6 +27,17 @@ export function testKeys(session: Session): void {
     expect(kvstore('get text').out).toBe('é = @');
   });
 
+  test('history shows the message of each write on one line, without its control characters', () => {
+    kvstore(['put', 'a', '{}', '--json', '--message', 'one\n\u001b[2J']);
+    kvstore(['patch', 'a', '{"n":1}', '--message', 'two']);
+    kvstore(['del', 'a', '--message', 'three']);
+    expect(kvstore('history a').out).toMatch(/ three\n.* two\n.* one\\n\\u001b\[2J\n/);
+    expect(kvstore(['put', 'a', '1', '--message', '.'.repeat(1_025)])).toMatchObject({
+      code: 2,
+      notices: expect.stringContaining('shorten it to 1024'),
+    });
+  });
+
   test('ls --folders lists in byte order, which differs from the order of UTF-16', async () => {
     await Promise.all([kv.put('f/😀', ''), kv.put('f/ｚ/a', '')]);
     expect(kvstore('ls f/ --folders').out).toBe('f/ｚ/\nf/😀\n');

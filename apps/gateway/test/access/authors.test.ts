@@ -81,6 +81,19 @@ test('the reader of a pull sink sees authors only by its own rights', async () =
   expect(await read(ann)).toEqual(['- -']);
 });
 
+test('a sink has authors only if its owner may see them', async () => {
+  const permissions = ['kvstore:*:users/${sub}/*', 'cluster:write'];
+  await store.setRole('member', ...permissions);
+  const ann = store.as(await loginOf('ann'));
+  await ann.call('SinkAdd', { name: 'anns', destination: 'pull', prefix: 'users/ann/' });
+  await ann.put('users/ann/a', 1, { message: 'mine' });
+  const read = async () =>
+    (await store.admin.call('Changes', { sink: 'anns' })).changes?.map(lineOf);
+  expect(await read()).toEqual(['- -']);
+  await store.setRole('member', ...permissions, 'kvstore:history:users/${sub}/*');
+  expect(await read()).toEqual(['jwt:ann mine']);
+});
+
 test('every write of the client stores its message', async () => {
   const kv = store.admin;
   await kv.put('a', { n: 1 }, { message: 'put & ?=+%\r\n\u001b[2J' });

@@ -20,6 +20,7 @@ import {
 import { areEqualValues } from '../scratch/compare.ts';
 import type { LiveKey } from '../scratch/live-keys.ts';
 import { ClusterTarget } from './cluster-target.ts';
+import { queryCluster } from './cluster-writes.ts';
 import { inOrder } from './changes/in-order.ts';
 import { KeyRefusedError } from './restore-target.ts';
 import { Retrier } from './retry.ts';
@@ -95,6 +96,25 @@ test('a store is new until a user writes to it, even if the key is deleted again
   await putAndDelete('a');
   await putAndDelete(ETCD_PORT_NAMESPACE);
   expect(await target.isNew()).toBe(false);
+});
+
+test('the author of a restored key and of a removed one is the restore', async () => {
+  const { key } = keyOf(1, 0);
+  const namespace = 'authors';
+  await put({ ...keyOf(1, 0), namespace });
+  const { modRevision } = (await target.read(namespace, key))!;
+  const writes = [{ key, action: 'delete', revision: modRevision, restored: undefined }] as const;
+  await target.commit({ namespace, writes, inlineBytes: 0, keepsCreation: true });
+  const page = { key, below: undefined, limit: 9, bytesMax: 1e6 };
+  const { versions, attributions } = await queryCluster(client, {
+    kind: 'history',
+    namespace,
+    ...page,
+  });
+  expect(versions.map((each) => attributions?.of(each)?.author)).toEqual([
+    '(restore)',
+    '(restore)',
+  ]);
 });
 
 test('keys are restored with all their attributes, even if the leader is lost meanwhile', async () => {

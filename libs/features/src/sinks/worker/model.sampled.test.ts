@@ -204,7 +204,10 @@ function expectedOf(history: readonly Change[]): readonly Received[] {
   return history.map((change, at) => {
     const { modRevision } = change.record;
     n = history[at - 1]?.record.modRevision === modRevision ? n + 1 : 0;
-    return { id: `00000000000c1:${modRevision}:${n}`, data: show(change) };
+    const isExpiry = change.record.kind === 'tombstone' && change.record.cause === 'expire';
+    const author = isExpiry ? '(expiry)' : ORIGIN.principal;
+    const data = { ...show(change), author };
+    return { id: `00000000000c1:${modRevision}:${n}`, data };
   });
 }
 
