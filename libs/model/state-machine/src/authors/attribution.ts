@@ -24,7 +24,6 @@ export interface Attribution {
 export const MESSAGE_BYTES_MAX = 1_024;
 /** A principal of 255 bytes after `USER_PREFIX`. */
 const AUTHOR_BYTES_MAX = 260;
-export const ATTRIBUTION_BYTES_MAX = 2 + AUTHOR_BYTES_MAX + 2 + MESSAGE_BYTES_MAX;
 
 /** The principal of every caller of a store without logins. */
 export const ANONYMOUS_PRINCIPAL = 'anonymous';
