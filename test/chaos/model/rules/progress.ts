@@ -44,7 +44,8 @@ function isExcused(
   if (code === 'QUOTA_EXCEEDED') return limits === 'quota';
   if (overlaps(faults, call.call, call.return)) return CODES_OF_FAULTS.has(code);
   // A watch takes no timeout, and a busy machine can exceed the default. It has to resume.
-  if (call.name === 'Watch' && code === 'DEADLINE_EXCEEDED') return true;
+  // The code is NO_LEADER if the time ran out before the leader had answered.
+  if (call.name === 'Watch' && (code === 'DEADLINE_EXCEEDED' || code === 'NO_LEADER')) return true;
   // The client gives up a lease whose grant took longer than it lives, which is only seconds here.
   if (code === 'DEADLINE_EXCEEDED' && call.detail.includes('too long to keep a lease')) return true;
   // Other callers may take all that a limit allows.
