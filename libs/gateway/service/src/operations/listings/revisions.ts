@@ -46,7 +46,7 @@ export const revisions: Handler<'Revisions'> = async (request, { client, memory,
   const room = { limit, bytes: PAGE_BYTES_MAX };
   let last = Math.min(resumeAt || current, current);
   for (let spans = 0, length = limit; spans < SPANS_MAX && last > folder.oldest; spans++) {
-    const span = await folder.read(last - length, last, room);
+    const span = await folder.read(last - length, last, room, spans > 0);
     length = Math.min(2 * (last - span.after), SPAN_MAX);
     last = span.after;
     for (const summary of span.summaries.toReversed()) {
@@ -117,12 +117,16 @@ class FolderChanges {
     return at.revision;
   }
 
-  /** Reads the revisions above `start` and up to `last`, or a newer part of them. */
-  async read(start: number, last: number, room: Room): Promise<Span> {
+  /**
+   * Reads the revisions above `start` and up to `last`, or a newer part of them. With `mayGiveUp`,
+   * that part is empty if the time runs out.
+   */
+  async read(start: number, last: number, room: Room, mayGiveUp: boolean): Promise<Span> {
     let after = Math.max(start, this.oldest);
     let found = new RevisionSummaries();
     let at = positionAfter(after);
     while (at.revision <= last) {
+      if (mayGiveUp && this.#run.isNearDeadline) return { after: last, summaries: [] };
       const page = await this.#page(at);
       for (const change of page?.changes ?? [])
         if (change.record.modRevision <= last) found.add(change, page?.attributions);
