@@ -1,6 +1,7 @@
 /** Who is the author of a revision, and who may see it. */
 import 'reflect-metadata';
 import type { KvClient } from '@kvstore/client';
+import { decodeDocument, encodeDocument } from '@kvstore/service';
 import { loginOf, PeopleHarness } from '../../test-support/people-harness.ts';
 
 let store: PeopleHarness;
@@ -144,4 +145,10 @@ test('the client batches and merges only writes with the same message', async ()
   expect(await historyOf(kv, 'sum')).toEqual(runs);
   await burst((options) => kv.expire('sum', 600, options));
   expect(await historyOf(kv, 'sum')).toEqual([...runs, ...runs]);
+});
+
+test('no new user gets the name of the guests, but stored rules that have one stay readable', async () => {
+  const user = { username: '(guest)', auth_method: 'jwt', roles: [] } as const;
+  await expect(store.admin.call('UserSet', user)).rejects.toThrow('the name of all guests');
+  expect(decodeDocument(encodeDocument({ roles: [], users: [user] }))?.users).toEqual([user]);
 });

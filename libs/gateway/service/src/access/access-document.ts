@@ -3,7 +3,7 @@
  *
  * Invariant: in a valid document, every role of a user exists.
  */
-import { ANONYMOUS_PRINCIPAL, GUEST_PRINCIPAL } from '@kvstore/state-machine';
+import { ANONYMOUS_PRINCIPAL } from '@kvstore/state-machine';
 import { isUsername, USERNAME_FORM } from '@kvstore/std';
 import { checkNamespace } from '../kv/kv-input.ts';
 import {
@@ -75,11 +75,7 @@ const ROLE_NAME_PATTERN = /^[A-Za-z0-9][\w.-]{0,62}$/;
  * Names that no user may have, because the store uses them as the principals of its own token and
  * of requests without credentials.
  */
-const RESERVED_USERNAMES: ReadonlySet<string> = new Set([
-  'token',
-  ANONYMOUS_PRINCIPAL,
-  GUEST_PRINCIPAL,
-]);
+const RESERVED_USERNAMES: ReadonlySet<string> = new Set(['token', ANONYMOUS_PRINCIPAL]);
 /**
  * The methods that use `Authorization: Basic`. Their user names cannot contain a colon, because the
  * first colon ends the name.

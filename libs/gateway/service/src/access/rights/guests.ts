@@ -14,6 +14,7 @@ import type { Config } from '@kvstore/config';
 import { type Failure, failure } from '@kvstore/contract';
 import { StartError } from '@kvstore/lifecycle';
 import {
+  GUEST_PRINCIPAL,
   commandBytesMax,
   decodeCommand,
   encodeCommand,
@@ -27,8 +28,6 @@ import type { MappedUser } from './group-roles.ts';
 
 export type GuestConfig = Partial<Pick<Config, Extract<keyof Config, `guest${string}`>>>;
 
-/** The parentheses avoid a clash with a real user named `guest`. */
-const PRINCIPAL = '(guest)';
 const IDEMPOTENCY_KEY_LENGTH_MIN = 20;
 
 /**
@@ -45,8 +44,8 @@ export function readGuest(config: GuestConfig): MappedUser | undefined {
     throw missingOptionError('namespaces');
   }
   return {
-    username: PRINCIPAL,
-    sourceName: PRINCIPAL,
+    username: GUEST_PRINCIPAL,
+    sourceName: GUEST_PRINCIPAL,
     auth_method: 'none',
     roles: [],
     bindings: [{ roles, namespaces }],

@@ -14,7 +14,7 @@ import {
   type Failure,
   isFailure,
 } from '@kvstore/contract';
-import { ACCESS_DOCUMENT_BYTES_MAX, RejectCode } from '@kvstore/state-machine';
+import { ACCESS_DOCUMENT_BYTES_MAX, GUEST_PRINCIPAL, RejectCode } from '@kvstore/state-machine';
 import {
   type AccessDocument,
   type AuthMethod,
@@ -98,7 +98,7 @@ export const accessHandlers = {
       const before = users.find((each) => each.username === username);
       const refusal =
         checkExistence(`the user ${username}`, before !== undefined, if_exists) ??
-        (before && checkUserChange(before, change));
+        (before ? checkUserChange(before, change) : checkNewName(username));
       if (refusal !== undefined) return refusal;
       user = changedUser(before, change);
       created = before === undefined;
@@ -270,6 +270,12 @@ async function userChangeOf(request: RequestOf<'UserSet'>): Promise<UserChange> 
     ...(method !== '' && { auth_method: method as AuthMethod }),
     ...(hash !== undefined && usesPassword && { password_hash: hash }),
   };
+}
+
+/** Stored rules may have a user of this name, and must stay readable. So only a new one is refused. */
+function checkNewName(username: string): Failure | undefined {
+  if (username !== GUEST_PRINCIPAL) return undefined;
+  return failure('INVALID_ARGUMENT', `${username} is the name of all guests: choose another one.`);
 }
 
 /** Refuses a change of an existing user that would not have the effect that its sender expects. */
