@@ -84,6 +84,13 @@ export function testCacheFile({ connect }: Clients): void {
     expect(messages).toEqual([expect.stringContaining(`${cacheFile} is not used: it is damaged`)]);
   });
 
+  test('never replaces another file', async () => {
+    const cacheFile = join(directory.path, 'my.env');
+    writeFileSync(cacheFile, 'A=1\n');
+    await expect(kv.config(PREFIXES, { cacheFile })).rejects.toThrow('it is not a cache file');
+    expect(readFileSync(cacheFile, 'utf8')).toBe('A=1\n');
+  });
+
   test('that cannot be written is reported, and leaves nothing behind', async () => {
     const { messages, onError } = collectReports();
     const folder = join(directory.path, 'new');

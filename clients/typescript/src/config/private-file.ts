@@ -30,17 +30,20 @@ interface Engine {
   readonly process?: { readonly getBuiltinModule?: (name: string) => unknown };
 }
 
+/** The path has a file of somebody else, which must not be replaced. */
+export class ForeignFileError extends Error {}
+
 export class PrivateFile {
   readonly path: string;
   readonly #format: string;
 
-  /** `format` names the content and its version. A file of another format counts as damaged. */
+  /** `format` names the content, and ends with a version. A file of another version counts as damaged. */
   constructor(path: string, format: string) {
     this.path = builtin('path').resolve(path);
     this.#format = format;
   }
 
-  /** Returns undefined if there is no file. Throws if it is damaged. */
+  /** Returns undefined if there is no file. Throws if it is damaged, or a `ForeignFileError`. */
   async read(): Promise<string | undefined> {
     let text: string;
     try {
@@ -49,6 +52,9 @@ export class PrivateFile {
       if ((error as { readonly code?: unknown }).code === 'ENOENT') return undefined;
       throw error;
     }
+    const mark = this.#format.replace(/\d+$/, '');
+    if (!text.startsWith(mark) && !mark.startsWith(text))
+      throw new ForeignFileError('it is not a cache file. Choose another path, or delete it');
     const content = text.slice(text.indexOf('\n') + 1);
     if (text !== this.#withHeader(content)) throw new Error('it is damaged, or of another format');
     return content;

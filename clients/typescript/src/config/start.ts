@@ -9,7 +9,7 @@ import { errorListener } from '../coordination/error-listener.ts';
 import { messageOf } from '../coordination/error-message.ts';
 import type { Host } from '../coordination/host.ts';
 import { withinTime } from '../http/deadline.ts';
-import { checkOptions } from '../model/checks.ts';
+import { checkOptions, invalid } from '../model/checks.ts';
 import { KvError } from '../model/errors.ts';
 import { withAnySignal } from '../runtime/abort.ts';
 import { deferred } from '../runtime/deferred.ts';
@@ -19,6 +19,7 @@ import { type Config, type ConfigParts, LiveConfig } from './config.ts';
 import { ConfigFeed, type Reading } from './feed.ts';
 import { CONFIG_RULES, type ConfigOptions, prefixesOf } from './options.ts';
 import { PrefixViews, type ViewingClient } from './prefix-views.ts';
+import { ForeignFileError } from './private-file.ts';
 import { type Parser, parserOf, validate, type ValidState } from './validation.ts';
 
 interface Start extends ConfigParts {
@@ -44,6 +45,8 @@ export async function openConfig<Value>(
 ): Promise<Config<Value>> {
   checkOptions(options, CONFIG_RULES);
   const { cacheFile, onError } = options;
+  if (cacheFile?.endsWith('/'))
+    throw invalid(`the cache file ${cacheFile} names a folder: name a file`);
   const parse = parserOf(options);
   const prefixes = prefixesOf(givenPrefixes);
   const cache = cacheFile === undefined ? undefined : new ConfigCache(cacheFile, context, prefixes);
@@ -83,6 +86,8 @@ async function begin<Value>(
   const { cache, report, signal, timeoutMs } = start;
   const inTime = withinTime(first, timeoutMs, signal).catch(() => undefined);
   let fallback = await readFallback(start);
+  if (fallback.kind === 'unusable' && (fallback.error as Error).cause instanceof ForeignFileError)
+    throw fallback.error;
   // Asked during the wait for the store, so that it does not delay the start.
   const otherStore =
     fallback.kind === 'valid' && cache?.checkStore({ signal, timeout: `${timeoutMs}ms` });
