@@ -86,7 +86,7 @@ test('GraphQL marks entries at a time as past, and its cursors and counts keep t
 test('a time before the history names the oldest time, and the restore', async () => {
   const refusal = (oldestMs: number) => ({
     code: 'REVISION_COMPACTED',
-    message: expect.stringContaining(`kvstore restore --time ${textOf(oldestMs - 1)}`),
+    message: expect.stringContaining(`kvstore backup restore --time ${textOf(oldestMs - 1)}`),
     details: { oldest_time: textOf(oldestMs) },
   });
   const count = (ms: number) => kv.count('', { time: textOf(ms) });

@@ -87,7 +87,7 @@ function someKeys(verb: 'list' | 'read' | 'history', namespace: string | undefin
 
 function beforeHistory(time: number, { oldest, oldestTime }: ResultOf<TimeQuery>): Failure {
   const asked = new Date(time).toISOString();
-  const remedy = `A backup may reach further: kvstore restore --time ${asked} --prefix PREFIX`;
+  const remedy = `A backup may reach further: kvstore backup restore --time ${asked} --prefix PREFIX`;
   if (oldestTime === undefined)
     return failure('REVISION_COMPACTED', `Nothing was ever written to this store. ${remedy}`);
   const oldest_time = new Date(oldestTime).toISOString();
