@@ -1,14 +1,19 @@
 /** Handles errors on standard output: a closed pipe, as after `head` exits, or a full disk. */
 import { fstatSync, writeFileSync } from 'node:fs';
 
-/**
- * Exits quietly if the pipe is closed. On any other error, calls `onFailure` and exits. Meant for
- * commands that only print.
- */
+let mustFinish = false;
+
+/** From now on, a closed pipe only loses the output: the command does its work, and has its exit code. */
+export function finishWithoutReader(): void {
+  mustFinish = true;
+}
+
+/** Exits quietly if the pipe is closed. On any other error, calls `onFailure` and exits. */
 export function exitOnOutputError(onFailure: (error: Error) => void): void {
   if (fstatSync(1).isFile()) process.stdout._write = writeWhole;
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code !== 'EPIPE') onFailure(error);
+    else if (mustFinish) return;
     process.exit();
   });
 }

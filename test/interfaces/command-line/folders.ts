@@ -3,7 +3,7 @@ import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Session } from './session.ts';
 
-export function testFolders({ kv, kvstore, file }: Session): void {
+export function testFolders({ kv, kvstore, file, started }: Session): void {
   function folderOf(files: Readonly<Record<string, string>>): void {
     rmSync(file('config'), { recursive: true, force: true });
     mkdirSync(file('config'));
@@ -96,6 +96,43 @@ export function testFolders({ kv, kvstore, file }: Session): void {
     expect(await stored('app2/')).toEqual({ other: 1 });
   });
 
+  test('kv.config reads a flattened file as it was written, also with slashes in its names', async () => {
+    const written = {
+      routes: { '/': 'root', '/api': { v: 1 } },
+      db: { '': 1 },
+      log: { a: { b: [] }, c: {} },
+    };
+    folderOf({ 'gw.json': JSON.stringify(written, undefined, 2) });
+    expect(kvstore('apply config --prefix app --flatten').code).toBe(0);
+    expect(Object.keys(await stored())).toEqual(['gw/db', 'gw/log/a/b', 'gw/log/c', 'gw/routes']);
+    const config = await kv.config('app/gw/');
+    await config.close();
+    expect(config.value).toEqual(written);
+
+    expect(kvstore('apply config --prefix app --prune').notices).toContain('add --flatten');
+    expect(kvstore('apply config --prefix app --prune --no-flatten').code).toBe(0);
+    expect(await stored()).toEqual({ gw: written });
+  });
+
+  test('without a reader of its output, apply still writes, and --check still fails', async () => {
+    folderOf({ 'a.json': '1', 'b.json': '2' });
+    const withoutReader = (...options: readonly string[]) => {
+      const { child, ended } = started(['apply', 'config', '--prefix', 'app', ...options]);
+      child.stdout.destroy();
+      return ended;
+    };
+    expect([await withoutReader('--check'), await withoutReader()]).toEqual([3, 0]);
+    expect(await stored()).toEqual({ a: 1, b: 2 });
+  });
+
+  test('revert asks whether a name means its key, and --key leaves the others alone', async () => {
+    const { revision } = await kv.atomic().set('app/db', 1).set('app/db/x', 1).commit();
+    await kv.atomic().set('app/db', 2).set('app/db/x', 2).set('app/db2', 2).commit();
+    expect(kvstore(`revert app/db --revision ${revision}`).notices).toContain('add --key');
+    expect(kvstore(`revert app/db --revision ${revision} --key`).code).toBe(0);
+    expect(await stored()).toEqual({ db: 1, 'db/x': 2, db2: 2 });
+  });
+
   test('a schema refuses the whole folder, and text that it accepts is no lasting difference', async () => {
     await kv.call('SchemaSet', { prefix: 'checked/s/level', schema: '{"enum": ["info"]}' });
     folderOf({ 's.yaml': 'level: loud\nport: 1' });
@@ -119,6 +156,7 @@ export function testFolders({ kv, kvstore, file }: Session): void {
     [{ 'a.json': '1', 'a.yaml': '2' }, /a.json and config\/a.yaml both give the key "app\/a"/],
     [{ 'a.json': '' }, /a.json: invalid JSON: line 1/],
     [{ 'a.yaml': 'a: 1\n---\na: 2' }, /a.yaml: line \d.*a file of its own/],
+    [{ 'a.properties': 'a=1\n<<<<<<< HEAD\nb=1' }, /a.properties: line 2: this marks a conflict/],
     [{ 'held.json': '1' }, /app\/held has a lease/],
   ])('apply refuses the folder %j, and deletes nothing', async (files, cause) => {
     const { lease = 0 } = await kv.call('LeaseGrant', { ttl_seconds: 600 });

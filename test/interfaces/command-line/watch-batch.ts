@@ -24,9 +24,24 @@ export function testWatchBatch({ kv, kvstore, file, started }: Session): void {
     });
   });
 
+  test('a program does not run for a prefix without keys', () => {
+    expect(kvstore('watch typo/ --batch -- echo ran')).toMatchObject({ code: 3, out: '' });
+  });
+
   test('each revision gets one run, also behind a busy program', async () => {
     const script = 'cat; until [ -e gate ]; do sleep 0.02; done';
-    const watch = started(['watch', 'app/', '--batch', '--count', '4', '--', 'sh', '-c', script]);
+    const watch = started([
+      'watch',
+      'app/',
+      '--batch',
+      '--allow-empty',
+      '--count',
+      '4',
+      '--',
+      'sh',
+      '-c',
+      script,
+    ]);
     await until(() => watch.seen.out !== '');
     for (const n of [1, 2]) await kv.atomic().set('app/a', n).set('app/b', n).commit();
     await kv.delete('app/a');

@@ -14,6 +14,7 @@ import {
 } from '@kvstore/config';
 import { textTable } from '@kvstore/std';
 import { warnOfInvalidVariables } from '../invalid-utf8.ts';
+import { finishWithoutReader } from '../output-errors.ts';
 import { securityOf, webSocketWith } from './security.ts';
 import { refuseUnusedCredentials, SESSION_OPTIONS, Session } from './session.ts';
 
@@ -41,6 +42,11 @@ export interface ClientCommand {
   readonly namespaceHelp?: string;
   /** False if the command prints only JSON, or leaves the output to a child program. */
   readonly printsTables?: false;
+  /**
+   * Whether the command goes on when its output is closed, as by `head`, because it writes or its exit
+   * code is a verdict. By default, true if one of its operations is not sent as GET.
+   */
+  readonly mustFinish?: boolean;
   /** The arguments in `usage` that may be empty. An empty prefix, for example, matches all keys. */
   wordsAllowedEmpty?(given: Arguments): readonly string[];
   /** True if the command goes on when no server answers, instead of failing at once. */
@@ -79,6 +85,10 @@ export function apiCommentOf(name = ''): string {
  */
 function acceptsNamespaceOption({ operations }: ClientCommand): boolean {
   return operations.length === 0 || operations.some(operationHasNamespace);
+}
+
+function isSentWithoutGet(operation: ApiOperation): boolean {
+  return operation !== 'Watch' && operationOf(operation)?.routes[0]?.method !== 'GET';
 }
 
 export function operationHasNamespace(operation: ApiOperation): boolean {
@@ -157,6 +167,7 @@ export async function runClientCommand(
     throw new UsageError('the program to start is missing: name it after --');
   }
   refuseUnusedCredentials(given);
+  if (command.mustFinish ?? command.operations.some(isSentWithoutGet)) finishWithoutReader();
   if (given.program.length > 0) warnOfInvalidVariables();
   const security = await securityOf(given);
   const session = new Session(given, security, await webSocketWith(security));

@@ -48,7 +48,8 @@ export class Output {
 
   async write(data: string | Uint8Array): Promise<void> {
     const shown = process.stdout.isTTY ? this.#forTerminal(data) : data;
-    if (!process.stdout.write(shown)) await once(process.stdout, 'drain');
+    // `exitOnOutputError` decides what an error means.
+    if (!process.stdout.write(shown)) await once(process.stdout, 'drain').catch(() => undefined);
   }
 
   #forTerminal(data: string | Uint8Array): string {

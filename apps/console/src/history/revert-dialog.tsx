@@ -38,7 +38,7 @@ export function RevertDialog({
   onClose,
 }: RevertProps) {
   const folder = prefix || `the namespace ${kv.namespaceName}`;
-  const planned = useLoaded(() => planRevert(kv, prefix, { revision }), []);
+  const planned = useLoaded(() => planRevert(kv, { prefix }, { revision }), []);
   const [refusedPlan, setRefusedPlan] = useState<FolderPlan>();
   const [message, setMessage] = useState(`Revert to revision ${revision}`);
   const action = useAction();

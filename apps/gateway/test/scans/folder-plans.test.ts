@@ -46,7 +46,7 @@ test('a revert and a copy give the wanted state, and write only what differs', a
     for (const prefix of [folder, copy]) {
       const before = await stateOf(prefix);
       const plan = await (prefix === folder
-        ? planRevert(kv, folder, { revision })
+        ? planRevert(kv, { prefix: folder }, { revision })
         : planCopy(kv, folder, copy, { prunes: true }));
       const differing = [...NAMES, 'z'].filter(
         (name) => JSON.stringify(before.get(name)) !== JSON.stringify(wanted.get(name)),
@@ -72,7 +72,7 @@ test('a revert brings back a large value and a time to live, but no key with a l
   await kv.deleteRange('app/');
   gateway.client.nowMs += 7_200_000;
   await kv.put('app/leased-now', 1, { lease });
-  const plan = await planRevert(kv, 'app/', { revision });
+  const plan = await planRevert(kv, { prefix: 'app/' }, { revision });
   expect(plan).toMatchObject({
     leasedCount: 2,
     changes: [{ key: 'app/large' }, { key: 'app/timed' }],
@@ -87,7 +87,7 @@ test('a revert brings back a large value and a time to live, but no key with a l
 test('a plan is not written if somebody has written in its folder meanwhile', async () => {
   const { revision } = await kv.put('app/a', 1);
   await kv.put('app/a', 2);
-  const plan = await planRevert(kv, 'app/', { revision });
+  const plan = await planRevert(kv, { prefix: 'app/' }, { revision });
   await kv.put('app/b', 1);
   await expect(commitPlan(kv, plan)).rejects.toMatchObject({ code: 'CONDITION_FAILED' });
   expect((await kv.get('app/a'))?.value).toBe(2);
@@ -105,7 +105,7 @@ test.each([
       key: `app/${n}-`.padEnd(keyBytes),
       content,
     }));
-    const applied = planFolder(kv, 'app/', wanted, { prunes: true }).then((it) =>
+    const applied = planFolder(kv, { prefix: 'app/' }, wanted, { prunes: true }).then((it) =>
       commitPlan(kv, it),
     );
     await expect(applied).rejects.toThrow(/too large for one transaction.*one subfolder at a time/);

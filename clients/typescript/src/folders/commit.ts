@@ -8,11 +8,11 @@ import { StoreClock } from './store-clock.ts';
 /** Returns the new revision. Throws `KvError`: `CONDITION_FAILED` if the folder has changed. */
 export async function commitPlan(
   kv: KvClient,
-  { prefix, revision, count, changes }: FolderPlan,
+  { keys, revision, count, changes }: FolderPlan,
   options?: Parameters<Atomic['commit']>[0],
 ): Promise<number> {
   const clock = new StoreClock(kv);
-  const atomic = kv.atomic().checkRange(prefix, { revision, count });
+  const atomic = kv.atomic().checkRange(keys, { revision, count });
   for (const { key, before, after } of changes) {
     if (after === undefined) {
       atomic.delete(key);
@@ -32,6 +32,6 @@ export async function commitPlan(
     throw tooLargeError(error.message.replace(/[.]$/, ''));
   });
   if (committed.ok) return committed.revision;
-  const message = `nothing was changed, because ${JSON.stringify(prefix)} has changed since it was read at revision ${revision}: look at the new difference, and try again`;
+  const message = `nothing was changed, because ${JSON.stringify(keys.prefix)} has changed since it was read at revision ${revision}: look at the new difference, and try again`;
   throw new KvError('CONDITION_FAILED', message);
 }

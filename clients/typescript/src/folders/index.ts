@@ -4,6 +4,12 @@
  */
 export { commitPlan } from './commit.ts';
 export { type Content, loadContent } from './content.ts';
-export { type FolderChange, type FolderPlan, planFolder, type WantedKey } from './plan.ts';
+export {
+  type FolderChange,
+  type FolderPlan,
+  planFolder,
+  type PlanOptions,
+  type WantedKey,
+} from './plan.ts';
 export { planCopy, planRevert } from './sources.ts';
 export { StoreClock } from './store-clock.ts';

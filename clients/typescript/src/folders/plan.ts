@@ -8,11 +8,12 @@ import type { Entry } from '../model/entry.ts';
 import { KvError } from '../model/errors.ts';
 import { sortable } from '../model/range.ts';
 import { type Content, isSameContent, loadContent } from './content.ts';
-import { openListing } from './listing.ts';
+import { openListing, type PlannedKeys } from './listing.ts';
 
 /** The limits of a transaction that is sent as JSON. */
 const CHANGES_MAX = 4_096;
-const WRITTEN_BYTES_MAX = 4 * 1024 * 1024;
+const WRITTEN_BYTES_MAX = 3 * 1024 * 1024;
+const LEASED_KEYS_NAMED_MAX = 3;
 
 export interface WantedKey {
   /** The whole key, which begins with the prefix of the folder. */
@@ -30,7 +31,7 @@ export interface FolderChange {
 }
 
 export interface FolderPlan {
-  readonly prefix: string;
+  readonly keys: PlannedKeys;
   /** The revision at which the folder was read, and the number of its keys then. */
   readonly revision: number;
   readonly count: number;
@@ -38,6 +39,8 @@ export interface FolderPlan {
   readonly changes: readonly FolderChange[];
   /** The number of keys that are left alone, because they have a lease in either state. */
   readonly leasedCount: number;
+  /** The first few of those. */
+  readonly leasedKeys: readonly string[];
   /** The number of keys that the wanted state lacks, and that stay for lack of `prunes`. */
   readonly extraCount: number;
 }
@@ -47,44 +50,60 @@ export interface PlanOptions {
   readonly prunes: boolean;
   /** May give a wanted value another form, or refuse it, once the stored entry is known. */
   readonly adapt?: (wanted: Content, stored: Entry) => Content;
+  /** Gets each stored key that the wanted state lacks, in order, and may throw. */
+  readonly onExtra?: (key: string) => void;
 }
 
 /** An asynchronous `wanted` must be in the order of a listing. Throws `KvError`. */
 export async function planFolder(
   kv: KvClient,
-  prefix: string,
+  keys: PlannedKeys,
   wanted: readonly WantedKey[] | AsyncGenerator<WantedKey, void>,
-  { prunes, adapt }: PlanOptions,
+  { prunes, adapt, onExtra }: PlanOptions,
 ): Promise<FolderPlan> {
-  const { revision, entries } = await openListing(kv, prefix);
+  const { revision, entries } = await openListing(kv, keys);
   const changes: FolderChange[] = [];
   const counts = { count: 0, leasedCount: 0, extraCount: 0 };
+  const leasedKeys: string[] = [];
   let writtenBytes = 0;
   for await (const [key, before, given] of joined(entries, inKeyOrder(wanted))) {
     if (before !== undefined) counts.count += 1;
+    if (given === undefined) onExtra?.(key);
     const content = given === 'leased' ? undefined : given;
     const after = before && content && adapt ? adapt(content, before) : content;
-    if (given === 'leased' || before?.lease !== undefined) counts.leasedCount += 1;
-    else if (after === undefined && !prunes) counts.extraCount += 1;
+    if (given === 'leased' || before?.lease !== undefined) {
+      if (++counts.leasedCount <= LEASED_KEYS_NAMED_MAX) leasedKeys.push(key);
+    } else if (after === undefined && !prunes) counts.extraCount += 1;
     else if (!before || !after || !isSameContent(await loadContent(before), after)) {
       changes.push({ key, before, after });
       writtenBytes += after?.bytes.length ?? 0;
-      checkChange(key, changes.length, writtenBytes);
+      checkLastChange(changes, writtenBytes);
     }
   }
-  return { prefix, revision, changes, ...counts };
+  return { keys, revision, changes, leasedKeys, ...counts };
 }
 
-function checkChange(key: string, changeCount: number, writtenBytes: number): void {
+function checkLastChange(changes: readonly FolderChange[], writtenBytes: number): void {
+  const { key } = changes.at(-1) as FolderChange;
   // A listing replaces invalid bytes by this character, so a write would go to another key.
   if (key.includes('\uFFFD'))
     throw invalid(`the key ${JSON.stringify(key)} may not be UTF-8: choose a prefix without it`);
-  if (changeCount > CHANGES_MAX) throw tooLargeError(`it has more than ${CHANGES_MAX} keys`);
-  if (writtenBytes > WRITTEN_BYTES_MAX) throw tooLargeError('it has more than 4 MiB of values');
+  if (changes.length > CHANGES_MAX)
+    throw tooLargeError(
+      `it has more than ${CHANGES_MAX} keys`,
+      'Take one subfolder at a time, or load a large file with kvstore import first',
+    );
+  if (writtenBytes <= WRITTEN_BYTES_MAX) return;
+  const sizeOf = ({ after }: FolderChange) => after?.bytes.length ?? 0;
+  const largest = changes.reduce((a, b) => (sizeOf(b) > sizeOf(a) ? b : a));
+  throw tooLargeError(
+    `it has more than 3 MiB of values, of which ${JSON.stringify(largest.key)} has ${sizeOf(largest)} bytes`,
+    'Put the largest values by themselves first, or take one subfolder at a time',
+  );
 }
 
-export function tooLargeError(cause: string): KvError {
-  const message = `the difference is too large for one transaction, so nothing was changed: ${cause}. Take one subfolder at a time`;
+export function tooLargeError(cause: string, remedy = 'Take one subfolder at a time'): KvError {
+  const message = `the difference is too large for one transaction, so nothing was changed: ${cause}. ${remedy}`;
   return new KvError('VALUE_TOO_LARGE', message);
 }
 

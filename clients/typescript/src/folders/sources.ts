@@ -2,7 +2,7 @@
 import type { KvClient } from '../kv-client.ts';
 import { invalid } from '../model/checks.ts';
 import { loadContent } from './content.ts';
-import { openListing, type ReadPoint } from './listing.ts';
+import { openListing, type PlannedKeys, type ReadPoint } from './listing.ts';
 import { type FolderPlan, planFolder, type PlanOptions, type WantedKey } from './plan.ts';
 import { StoreClock } from './store-clock.ts';
 
@@ -15,13 +15,13 @@ export interface SourcedPlan extends FolderPlan {
 /** Puts the folder back as it was. Throws `KvError`. */
 export async function planRevert(
   kv: KvClient,
-  prefix: string,
+  keys: PlannedKeys,
   at: ReadPoint,
 ): Promise<SourcedPlan> {
-  const plan = await planFrom(kv, { prefix, at }, prefix, { prunes: true });
+  const plan = await planFrom(kv, { keys, at }, keys, { prunes: true });
   if (plan.count + plan.sourceCount > 0) return plan;
   throw invalid(
-    `no key begins with ${JSON.stringify(prefix)}, now or at revision ${plan.sourceRevision}: check the prefix and the namespace`,
+    `no key ${keys.end === undefined ? 'begins with' : 'is named'} ${JSON.stringify(keys.prefix)}, now or at revision ${plan.sourceRevision}: check the prefix and the namespace`,
   );
 }
 
@@ -32,18 +32,18 @@ export async function planCopy(
   prefix: string,
   options: PlanOptions,
 ): Promise<SourcedPlan> {
-  const plan = await planFrom(kv, { prefix: from, at: {} }, prefix, options);
+  const plan = await planFrom(kv, { keys: { prefix: from }, at: {} }, { prefix }, options);
   if (plan.sourceCount > 0) return plan;
   throw invalid(`no key begins with ${JSON.stringify(from)}: check the prefix and the namespace`);
 }
 
 async function planFrom(
   kv: KvClient,
-  source: { readonly prefix: string; readonly at: ReadPoint },
-  prefix: string,
+  source: { readonly keys: PlannedKeys; readonly at: ReadPoint },
+  keys: PlannedKeys,
   options: PlanOptions,
 ): Promise<SourcedPlan> {
-  const { revision, entries } = await openListing(kv, source.prefix, source.at);
+  const { revision, entries } = await openListing(kv, source.keys, source.at);
   const clock = new StoreClock(kv);
   let sourceCount = 0;
   async function* wanted(): AsyncGenerator<WantedKey, void> {
@@ -51,10 +51,10 @@ async function planFrom(
       sourceCount += 1;
       // A key whose time has passed must not come back to life.
       if (entry.expiresAt && (await clock.msUntil(entry.expiresAt.getTime())) <= 0) continue;
-      const key = prefix + entry.key.slice(source.prefix.length);
+      const key = keys.prefix + entry.key.slice(source.keys.prefix.length);
       yield { key, content: entry.lease === undefined ? await loadContent(entry) : 'leased' };
     }
   }
-  const plan = await planFolder(kv, prefix, wanted(), options);
+  const plan = await planFolder(kv, keys, wanted(), options);
   return { ...plan, sourceRevision: revision, sourceCount };
 }

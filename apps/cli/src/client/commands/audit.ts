@@ -24,6 +24,7 @@ const LINE_BYTES_MAX = 64 * 1024;
 
 export const auditVerify: ClientCommand = {
   name: 'audit verify',
+  mustFinish: true,
   usage: 'FILE…',
   operations: ['AuditAnchors'],
   summary: 'Checks that no record of an audit log was changed, removed or reordered',

@@ -12,6 +12,7 @@ const RETRY_MS = 1_000;
 
 export const canStop: ClientCommand = {
   name: 'member can-stop',
+  mustFinish: true,
   usage: '[NODE]',
   operations: ['MemberCanStop'],
   details: `NODE defaults to the member on this machine. The exit code is 0 for yes and ${ExitCode.unmet} for no. Warnings do not change it.`,

@@ -45,6 +45,7 @@ const keyNotFoundError = (keys: readonly string[]): CommandError =>
 
 const get: ClientCommand = {
   name: 'get',
+  mustFinish: false,
   usage: 'KEY…',
   operations: ['Get', 'BatchGet'],
   summary: 'Prints the value of a key',

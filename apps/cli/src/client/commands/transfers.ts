@@ -166,6 +166,7 @@ const CSV_RECORD_OPTIONS: Options = {
 
 const importKeys: ClientCommand = {
   name: 'import',
+  mustFinish: true,
   usage: 'FILE',
   operations: [],
   summary: 'Imports keys from a file, or from standard input (-)',

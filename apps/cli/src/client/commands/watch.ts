@@ -5,8 +5,10 @@
  */
 import type { KeyRange, WatchEvent, WatchOptions } from '@kvstore/client';
 import { type Arguments, type Options, UsageError } from '@kvstore/config';
+import { CommandError } from '../../command-error.ts';
 import { escapeControls, notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
+import { ExitCode } from '../exit-codes.ts';
 import type { Row } from '../output.ts';
 import { exitOnSignals } from '../programs/exit-on-signals.ts';
 import { folderOf } from '../programs/folder.ts';
@@ -48,6 +50,7 @@ export const watch: ClientCommand = {
       text: 'delivers all keys as one JSON object, now and after each revision',
       excludes: ['key', 'from', 'time'],
     },
+    'allow-empty': { text: 'with --batch: also runs the program for a prefix without keys' },
     current: { text: 'first reports the existing keys as changes', excludes: ['from'] },
     from: {
       value: 'REVISION',
@@ -62,6 +65,7 @@ export const watch: ClientCommand = {
   async run(session, given) {
     const [prefix = ''] = given.words;
     if (given.has('batch')) return watchBatches(session, given, folderOf(prefix));
+    if (given.has('allow-empty')) throw new UsageError('--allow-empty needs --batch');
     // With `--key`, the range holds one key: `end` is exclusive, and the key followed by NUL is the
     // next possible key.
     const range = given.has('key') ? { start: prefix, end: `${prefix}\0` } : { prefix };
@@ -121,7 +125,16 @@ async function watchBatches(
   await kv.call('List', { prefix, limit: 1, keys_only: true });
   using _signals = program.length > 0 ? exitOnSignals() : undefined;
   const states = prefixStates(kv.watch({ prefix }, options), prefix, given.has('latest'));
+  let isFirst = true;
   for await (const state of states) {
+    // A program that renders a file would empty it.
+    if (state.json === '{}' && program.length > 0 && !given.has('allow-empty')) {
+      const cause = `no key begins with ${prefix}, so the program is not run: check the prefix, or add --allow-empty`;
+      if (isFirst) throw new CommandError(cause, ExitCode.unmet, 'KEY_NOT_FOUND');
+      notice(cause);
+      continue;
+    }
+    isFirst = false;
     remaining--;
     if (program.length === 0) await output.write(`${escapeControls(state.json)}\n`);
     else {

@@ -1,14 +1,23 @@
 /** `kvstore apply`: makes a prefix match a folder of files, or another prefix. */
 import type { Entry, KvClient } from '@kvstore/client';
-import { type Content, type FolderPlan, planCopy, planFolder } from '@kvstore/client/folders';
+import {
+  type Content,
+  type FolderPlan,
+  planCopy,
+  planFolder,
+  type PlanOptions,
+  type WantedKey,
+} from '@kvstore/client/folders';
 import { type Arguments, UsageError } from '@kvstore/config';
 import type { ClientCommand } from '../client-command.ts';
+import { choiceOf } from '../csv/options.ts';
 import { readConfigFolder } from './config-folder.ts';
 import { namedFolder, PLAN_OPTIONS, runPlan } from './run-plan.ts';
 import { inStoredForm } from './validation.ts';
 
 export const apply: ClientCommand = {
   name: 'apply',
+  mustFinish: true,
   usage: '[DIR]',
   operations: [],
   summary: 'Makes a prefix match a folder of files, in one revision',
@@ -21,9 +30,17 @@ export const apply: ClientCommand = {
     'from-prefix': {
       value: 'PREFIX',
       text: 'takes the keys of this prefix in place of DIR',
-      excludes: ['flatten'],
+      excludes: ['flatten', 'no-flatten', 'env-hash'],
     },
     flatten: { text: 'makes a key of each value in a file, such as shop/db/host' },
+    'no-flatten': {
+      text: 'makes one key of each file, even if it was applied with --flatten before',
+      excludes: ['flatten'],
+    },
+    'env-hash': {
+      value: 'MEANING',
+      text: 'what a # within an unquoted word of a .env file is: text or comment',
+    },
     prune: { text: 'deletes the keys that the source lacks' },
     ...PLAN_OPTIONS,
   },
@@ -47,16 +64,43 @@ async function planOf(kv: KvClient, given: Arguments): Promise<FolderPlan> {
     throw new UsageError('name one source: a folder, or --from-prefix');
   const prefix = namedFolder(target);
   const options = { prunes: given.has('prune'), adapt };
-  if (folder !== undefined)
-    return planFolder(
-      kv,
-      prefix,
-      await readConfigFolder(folder, prefix, given.has('flatten')),
-      options,
-    );
+  if (folder !== undefined) {
+    const envHash = choiceOf(given, 'env-hash', ['text', 'comment']);
+    const wanted = await readConfigFolder(folder, prefix, {
+      flattens: given.has('flatten'),
+      envHash,
+    });
+    const namesItsForm = given.has('flatten') || given.has('no-flatten');
+    return planFolder(kv, { prefix }, wanted, {
+      ...options,
+      ...(!namesItsForm && refusingFlattened(wanted)),
+    });
+  }
 
   const source = namedFolder(from as string);
   if (source.startsWith(prefix) || prefix.startsWith(source))
     throw new UsageError(`${source} and ${prefix} overlap: choose two separate prefixes`);
   return planCopy(kv, source, prefix, options);
+}
+
+/**
+ * A forgotten `--flatten` would replace all keys of a file by one, which programs do not read. It
+ * shows in a new key that has stored keys below it. Those come after it in the plan.
+ */
+function refusingFlattened(wanted: readonly WantedKey[]): Pick<PlanOptions, 'adapt' | 'onExtra'> {
+  const newKeys = new Set(wanted.map(({ key }) => key));
+  return {
+    adapt(content, stored) {
+      newKeys.delete(stored.key);
+      return adapt(content, stored);
+    },
+    onExtra(key) {
+      for (let end = key.indexOf('/'); end !== -1; end = key.indexOf('/', end + 1)) {
+        if (!newKeys.has(key.slice(0, end))) continue;
+        throw new UsageError(
+          `${key.slice(0, end)} would be one value, but is stored as keys such as ${key}: add --flatten, or --no-flatten to change its form`,
+        );
+      }
+    },
+  };
 }

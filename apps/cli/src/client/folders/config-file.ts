@@ -9,6 +9,7 @@ import { openKeyFile } from '../import/key-file.ts';
 import { minifyJson } from '../json-text.ts';
 import { quoted } from '../quoted.ts';
 import { validatedJson } from '../values.ts';
+import { flatten } from './flatten.ts';
 
 export const FORMAT_BY_EXTENSION = new Map<string, ConfigFormat>([
   ['.json', 'json'],
@@ -28,6 +29,7 @@ export interface ConfigFile {
 
 export interface FileOptions {
   readonly flattens: boolean;
+  readonly envHash: 'text' | 'comment' | undefined;
   readonly warn: (message: string) => void;
 }
 
@@ -36,22 +38,21 @@ const JSON_TYPE = 'application/json';
 /** A key is relative to the file, so the value of a whole file has the empty one. Throws `CommandError`. */
 export async function readConfigFile(file: ConfigFile, options: FileOptions): Promise<Imported[]> {
   const { path, format } = file;
-  const { flattens } = options;
+  const { flattens, envHash } = options;
   if (file.size > Limits.valueBytesMax)
     throw new CommandError(`it has more than ${Limits.valueBytesMax} bytes: split it`);
   // The readers advise --flatten for a file with one member, which is an ordinary document here.
   const warn = format === 'env' || format === 'properties' ? options.warn : () => undefined;
-  const separator = flattens && format !== 'env' ? '/' : undefined;
   let records: AsyncIterable<Imported>;
   if (format === 'json' || format === 'yaml') {
     const json = await jsonOf(file);
     if (json !== '' && !json.startsWith('{')) return [document(minifyJson(json))];
-    records = new ImportFile(inOneChunk(json), { format: 'object', separator, warn }).records();
+    records = new ImportFile(inOneChunk(json), { format: 'object', warn }).records();
   } else {
-    records = (await openKeyFile(path, { format, separator, warn })).records();
+    records = (await openKeyFile(path, { format, envHash, warn })).records();
   }
   const members = await Array.fromAsync(records);
-  return flattens ? members : [document(objectOf(members))];
+  return flattens ? flatten(members) : [document(objectOf(members))];
 }
 
 /** Empty for YAML without content. */

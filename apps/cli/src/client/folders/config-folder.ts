@@ -9,9 +9,16 @@ import { notice } from '../../terminal.ts';
 import { ExitCode } from '../exit-codes.ts';
 import type { Imported } from '../import/imported.ts';
 import { quoted } from '../quoted.ts';
-import { type ConfigFile, FORMAT_BY_EXTENSION, readConfigFile } from './config-file.ts';
+import {
+  type ConfigFile,
+  type FileOptions,
+  FORMAT_BY_EXTENSION,
+  readConfigFile,
+} from './config-file.ts';
 
 const KEYS_MAX = 1_000_000;
+
+type FolderOptions = Omit<FileOptions, 'warn'>;
 
 interface NamedFile extends ConfigFile {
   /** The path below the folder, without the extension. For a file `.env`, that of its folder. */
@@ -22,14 +29,14 @@ interface NamedFile extends ConfigFile {
 export async function readConfigFolder(
   folder: string,
   prefix: string,
-  flattens: boolean,
+  options: FolderOptions,
 ): Promise<readonly WantedKey[]> {
   if (!statOf(folder).isDirectory())
     throw new UsageError(`${folder} is a file: name the folder that has it, or use kvstore import`);
   const pathByKey = new Map<string, string>();
   const wanted: WantedKey[] = [];
   for (const file of filesIn(folder, [], new Set())) {
-    for (const record of await recordsOf(file, flattens)) {
+    for (const record of await recordsOf(file, options)) {
       const { value: bytes, contentType = 'application/octet-stream' } = record;
       const key = keyOf(prefix, file, record);
       const other = pathByKey.get(key);
@@ -48,10 +55,10 @@ export async function readConfigFolder(
   );
 }
 
-async function recordsOf(file: NamedFile, flattens: boolean): Promise<readonly Imported[]> {
+async function recordsOf(file: NamedFile, options: FolderOptions): Promise<readonly Imported[]> {
   const warn = (message: string) => notice(`${file.path}: ${message}`);
   try {
-    return await readConfigFile(file, { flattens, warn });
+    return await readConfigFile(file, { ...options, warn });
   } catch (error) {
     if (!(error instanceof CommandError || error instanceof UsageError)) throw error;
     throw refusal(`${file.path}: ${error.message}`);

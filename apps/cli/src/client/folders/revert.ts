@@ -1,24 +1,53 @@
 /** `kvstore revert`: puts a prefix back as it was. */
+import { type KvClient, KvError } from '@kvstore/client';
 import { planRevert } from '@kvstore/client/folders';
 import { UsageError } from '@kvstore/config';
 import type { ClientCommand } from '../client-command.ts';
-import { READ_POINT_OPTIONS, readPointOf } from '../read-point.ts';
+import { READ_POINT_OPTIONS, type ReadPoint, readPointOf } from '../read-point.ts';
 import { namedFolder, PLAN_OPTIONS, runPlan } from './run-plan.ts';
 
 export const revert: ClientCommand = {
   name: 'revert',
+  mustFinish: true,
   usage: 'PREFIX',
   operations: [],
   summary: 'Puts a prefix back as it was at a revision or a time, in one new revision',
   details:
     'It prints the difference, and writes only that. Keys with a lease are left alone. It writes nothing if somebody writes below the prefix meanwhile. kvstore history --prefix lists the revisions.',
-  options: { ...READ_POINT_OPTIONS, ...PLAN_OPTIONS },
+  options: {
+    ...READ_POINT_OPTIONS,
+    key: { text: 'PREFIX is one key' },
+    ...PLAN_OPTIONS,
+  },
   async run(session, given) {
-    const prefix = namedFolder(given.words[0] ?? '');
+    const { kv } = session;
+    const [name = ''] = given.words;
     const at = readPointOf(given);
     if (at.revision === undefined && at.time === undefined)
       throw new UsageError('name the state to go back to, with --revision or --time');
-    const plan = await planRevert(session.kv, prefix, at);
+    const keys = given.has('key')
+      ? { prefix: name, end: `${name}\0` }
+      : { prefix: namedFolder(name) };
+    if (keys.prefix !== name) await refuseKey(kv, name, at);
+    const plan = await planRevert(kv, keys, at).catch(withRestoreRemedy);
     await runPlan(session, given, plan, { message: `Revert to revision ${plan.sourceRevision}` });
   },
 };
+
+/** The folder `a/` does not include the key `a`, which the user may have meant. */
+async function refuseKey(kv: KvClient, name: string, at: ReadPoint): Promise<void> {
+  // A role that is limited to the folder cannot read the key, and the plan reports any other error.
+  const exists = (point: ReadPoint) =>
+    kv.get(name, { ...point, omitLarge: true }).then(Boolean, () => false);
+  if (!(await exists({})) && !(await exists(at))) return;
+  throw new UsageError(
+    `${name} is a key: add --key to revert it, or write ${name}/ for the keys below it`,
+  );
+}
+
+/** The error for a time has its own remedy. */
+function withRestoreRemedy(error: unknown): never {
+  if (!KvError.is(error, 'REVISION_COMPACTED') || 'oldest_time' in error.details) throw error;
+  const message = `${error.message.replace(/[.]$/, '')}. A backup may reach further: see kvstore backup restore --help`;
+  throw new KvError(error.code, message, { problem: error.details });
+}

@@ -14,6 +14,7 @@ import { validated } from './validation.ts';
 export const PLAN_OPTIONS: Options = {
   ...MESSAGE_OPTION,
   check: { text: 'prints the difference and changes nothing; exits with 3 if there is one' },
+  'dry-run': { text: 'as --check, but exits with 0', excludes: ['check'] },
 };
 
 /** Refuses a pattern, which would name a folder that nobody reads. */
@@ -28,40 +29,37 @@ export async function runPlan(
   draft: FolderPlan,
   defaults?: { readonly message: string },
 ): Promise<void> {
+  const options = { ...defaults, ...messageOf(given) };
   const plan = await validated(kv, draft);
-  const { prefix, changes, leasedCount, extraCount } = plan;
+  const { changes, leasedCount, leasedKeys, extraCount } = plan;
+  const { prefix } = plan.keys;
   for (const { key, before, after } of changes) {
     const change = { key, before: before && (await loadContent(before)), after };
     if (output.isJson) await output.printJson(changeRow(change));
     else await output.write(`${(await changeLines(change)).join('\n')}\n`);
   }
-  if (leasedCount > 0) notice(`left alone: ${keys(leasedCount)} with a lease`);
+  const leased = [...leasedKeys, ...(leasedCount > leasedKeys.length ? ['…'] : [])].join(', ');
+  if (leasedCount > 0) notice(`left alone: ${keys(leasedCount)} with a lease (${leased})`);
   if (extraCount > 0)
     notice(`left alone: ${keys(extraCount)} only in ${prefix}, which --prune deletes`);
   if (changes.length === 0) return printSummary(output, plan, plan.revision);
+  if (given.has('dry-run'))
+    return notice(`${prefix} differs in ${keys(changes.length)}. Nothing was changed`);
   if (given.has('check')) {
     const message = `${prefix} differs in ${keys(changes.length)}. Nothing was changed`;
     throw new CommandError(message, ExitCode.unmet, 'CONDITION_FAILED');
   }
-  await printSummary(
-    output,
-    plan,
-    await commitPlan(kv, plan, { ...defaults, ...messageOf(given) }),
-  );
+  await printSummary(output, plan, await commitPlan(kv, plan, options));
 }
 
-function printSummary(
-  output: Output,
-  { prefix, changes }: FolderPlan,
-  revision: number,
-): Promise<void> {
+function printSummary(output: Output, { changes }: FolderPlan, revision: number): Promise<void> {
   const created = changes.filter(({ before }) => before === undefined).length;
   const deleted = changes.filter(({ after }) => after === undefined).length;
   const updated = changes.length - created - deleted;
   if (output.isJson) return output.printJson({ revision, created, updated, deleted });
   return output.write(
     changes.length === 0
-      ? `${prefix} has no difference at revision ${revision}\n`
+      ? 'nothing to change\n'
       : `revision ${revision}: ${created} created, ${updated} updated, ${deleted} deleted\n`,
   );
 }

@@ -32,7 +32,7 @@ test('a file that is not UTF-8 is ISO-8859-1', async () => {
 const PROFILES = 'port=1\n#---\nspring.config.activate.on-profile=dev\nport=2';
 
 test('the profiles of Spring Boot are not mixed', async () => {
-  await expect(read(PROFILES)).rejects.toThrow(/^line 3: .* choose one with --document/);
+  await expect(read(PROFILES)).rejects.toThrow(/^line 3: .* import one with --document/);
   expect(await read(PROFILES, 1)).toEqual(['line 1: port=1']);
   await expect(read(PROFILES, 3)).rejects.toThrow('this file has 2');
   expect(await read('a=1\n#---\nb=2')).toEqual(['line 1: a=1', 'line 3: b=2']);

@@ -15,6 +15,7 @@ const BYTES_MAX = 4 * 1024 * 1024;
 const LINE_BREAK = /\r\n?|\n/;
 const COMMENT = /^[ \t\f]*[#!]/;
 const LONE_BACKSLASH = /^[ \t\f]*\\$/;
+const CONFLICT_MARKER = /^(?:<{7}|>{7})(?: |$)/;
 const MALFORMED_ESCAPE = /(?<!\\)(?:\\\\)*\\u(?![\da-fA-F]{4})/;
 /** Spring Boot splits a file into documents at this comment. */
 const DOCUMENT_SEPARATOR = /^[#!]---\s*$/;
@@ -39,6 +40,12 @@ export async function propertiesRecords(
     const cause = 'this line has only a backslash, and continues nothing: remove it';
     throw new Unreadable(`line ${stray.startingLineNumber}`, cause);
   }
+  const conflict = properties.find(({ rawLines: [first = ''] }) => CONFLICT_MARKER.test(first));
+  if (conflict !== undefined)
+    throw new Unreadable(
+      `line ${conflict.startingLineNumber}`,
+      'this marks a conflict of a merge: resolve it',
+    );
   const bare = properties.find(({ separatorChar, value }) => !separatorChar && value === '');
   if (bare !== undefined)
     warn(`line ${bare.startingLineNumber} has no =, so it is a key with an empty value`);
@@ -105,6 +112,6 @@ function choose(
   if (documents.length < 2 || condition === undefined) return all;
   throw new Unreadable(
     `line ${condition.startingLineNumber}`,
-    `${quoted(condition.key)} makes one of ${documents.length} documents of Spring Boot conditional: choose one with --document N, counting from 1`,
+    `${quoted(condition.key)} makes one of ${documents.length} documents of Spring Boot conditional: give it a file of its own, or import one with --document N, counting from 1`,
   );
 }
