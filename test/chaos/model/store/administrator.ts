@@ -55,7 +55,7 @@ export class Administrator {
     return { wasRepeated: failure !== undefined };
   }
 
-  async addPeople({ login }: Circumstances): Promise<void> {
+  async addPeople({ login, age }: Circumstances): Promise<void> {
     if (!new Rights(login).hasRoles) return;
     for (const role of PEOPLE)
       await this.insist('RoleSet', { role, permissions: permissionsOf(role) });
@@ -64,14 +64,13 @@ export class Administrator {
     await this.insist('RoleSet', { role: 'admin', permissions: ['cluster:*'] });
     for (const username of ['admin', ...PEOPLE]) {
       const password = login === 'password' && { password: passwordOf(username) };
-      await this.call('UserSet', {
-        username,
-        roles: [username, HISTORY_ROLE],
-        auth_method: login,
-        ...password,
-      });
-      // The person's rights are checked by every later call, and this change must keep them.
-      if (username !== 'admin') await this.call('UserSet', { username, watches: WATCHES_MAX });
+      const user = { username, roles: [username, HISTORY_ROLE], auth_method: login, ...password };
+      await this.call('UserSet', user);
+      if (username === 'admin') continue;
+      // The person's rights are checked by every later call, and this change must keep them. The last
+      // release replaces the whole user instead.
+      const kept = age === 'released' ? user : { username };
+      await this.call('UserSet', { ...kept, watches: WATCHES_MAX });
     }
   }
 
