@@ -4,7 +4,7 @@ import { reads, writes } from '../people.ts';
 import { attributionOf } from '../rules/authors.ts';
 import type { State } from '../rules/change-log.ts';
 import { difference } from '../rules/difference.ts';
-import { drawOpenKeyBounds, isWithin } from '../selections.ts';
+import { drawOpenKeyBounds, isWithin, type KeyBounds } from '../selections.ts';
 import { JSON_TYPE } from '../values.ts';
 import { drawKey, drawPrefix, drawPresentLevel } from './choices.ts';
 import { deleteKey, putKey, putStep } from './single-keys.ts';
@@ -13,12 +13,19 @@ import { deleteKey, putKey, putStep } from './single-keys.ts';
 export async function checkedRange(caller: Caller): Promise<void> {
   if (!caller.hasVersion('0.7.0')) return;
   const { dice, scene } = caller;
-  const prefix = drawPrefix(caller);
-  const range = { prefix, ...(dice.oneIn(3) && drawOpenKeyBounds(dice, prefix)) };
+  const [key, other] = [drawKey(caller), drawKey(caller)];
+  const folder = drawPrefix(caller);
+  // Other callers keep writing in a folder, so only in a narrow range is a removal the only change.
+  const range = dice.pick<KeyBounds & { readonly prefix: string }>([
+    { prefix: other },
+    { prefix: other },
+    { prefix: folder },
+    { prefix: folder, ...drawOpenKeyBounds(dice, folder) },
+  ]);
+  const { prefix } = range;
   const listed = await caller.send('List', { ...range, count_only: true }, [reads(prefix)]);
   if (listed.reply === undefined) return;
   const { revision = 0, count = 0 } = listed.reply;
-  const [key, other] = [drawKey(caller), drawKey(caller)];
   const mayWrite = (name: string) => scene.rights.allows(caller.person, writes(name));
   if (mayWrite(other) && dice.oneIn(2))
     await (dice.oneIn(2) ? putKey(caller, other) : deleteKey(caller, other));
