@@ -31,7 +31,9 @@ test.each([true, false])(
         );
         const answer = await group.bus.request(subject, request, 60_000);
         const reply = frames.receive(answer, FrameKind.readIndexReply, decodeReadIndexReply);
-        expect(reply?.body).toEqual({ kind: 'granted', index: commitIndex });
+        // The leader may commit an entry of its own while it holds a request.
+        const index = reply?.body.kind === 'granted' ? reply.body.index : undefined;
+        expect(index).toBeGreaterThanOrEqual(commitIndex);
         return steadyTime.monotonicMs() - startMs >= READ_BARRIER_MS;
       };
       expect(await Promise.all(['a', 'b', 'c'].map(isHeld))).toEqual([false, false, isBusy]);
