@@ -19,6 +19,7 @@ import {
   MemorySegmentStore,
   type Operation,
 } from '@kvstore/testing';
+import { identityOfChange } from '../../../libs/model/state-machine/src/authors/change-value.ts';
 import {
   changeKey,
   decodeChangeKey,
@@ -158,7 +159,8 @@ export class HistoryInvariants {
   changes(): readonly Change[] {
     const all: Change[] = [];
     const from = changeKey(revision(0), 0);
-    for (const { key, value: identity } of this.#store.scan({ from, to: CHANGES_END })) {
+    for (const { key, value } of this.#store.scan({ from, to: CHANGES_END })) {
+      const identity = identityOfChange(value);
       const record = this.#recordAt(newestVersionKeyOf(identity), decodeChangeKey(key).revision);
       if (record === undefined) throw new Error('a change without its version');
       all.push({ ...decodeIdentity(identity), record: decodeRecord(record) });

@@ -5,6 +5,7 @@
  */
 import type { OrderedStore } from '@kvstore/state-machine';
 import type { NodeId, Revision } from '@kvstore/std';
+import { identityOfChange } from '../../../libs/model/state-machine/src/authors/change-value.ts';
 import {
   CHANGES_END,
   changeKey,
@@ -47,7 +48,7 @@ export class ReadableHistory {
     const from = changeKey((this.#revision + 1) as Revision, 0);
     for (const { key, value } of store.scan({ from, to: CHANGES_END })) {
       const { revision } = decodeChangeKey(key);
-      const identity = Buffer.from(value).toString('latin1');
+      const identity = Buffer.from(identityOfChange(value)).toString('latin1');
       const versions = this.#versions.get(identity) ?? [];
       versions.push({ revision, record: valueAt(store, identity, revision) });
       this.#versions.set(identity, versions);
