@@ -19,6 +19,7 @@ const run = promisify(execFile);
 /** The pages of the examples that are not in the client's guide, by heading. */
 const PAGES: Readonly<Record<string, string>> = {
   'A lock around a job': 'docs/build/jobs.md',
+  'A plain service': 'docs/build/config-from-git.md',
   'Streams and files': 'docs/reference/client-calls.md',
   'keyv and cache-manager': 'docs/reference/client-adapters.md',
   'unstorage, Nitro and Nuxt': 'docs/reference/client-adapters.md',
@@ -57,8 +58,8 @@ export function testRecipes(store: Store): void {
   });
 
   test('configuration follows each change', async () => {
-    await kv.put('shared/color', 'red');
-    const words = wordsFor('Configuration').map((word) =>
+    await kv.put('prod/shared/db', { host: 'db-1', port: 5432 });
+    const words = wordsFor('A plain service').map((word) =>
       word.replace('shop.cache', join(files.path, 'shop.cache')),
     );
     const program = spawn(process.execPath, words, { cwd: root });
@@ -66,13 +67,13 @@ export function testRecipes(store: Store): void {
     program.stdout.on('data', (chunk: Buffer) => (told += chunk.toString()));
     program.stderr.on('data', (chunk: Buffer) => (errors += chunk.toString()));
     try {
-      await eventually('it has what is there', () => told.includes("{ color: 'red' }"));
-      await kv.put('shop/color', Buffer.from('{bad'), { contentType: 'application/json' });
-      await eventually('it names the invalid value', () => errors.includes('"shop/color"'));
-      await kv.put('shop/color', 'green');
-      await eventually('it has what came', () => told.includes("{ color: 'green' }"));
-      await kv.atomic().delete('shared/color').delete('shop/color').commit();
-      await eventually('it has dropped what went', () => told.endsWith("{ color: 'blue' }\n"));
+      await eventually('it has what is there', () => told.includes('db-1 false'));
+      await kv.put('prod/shop/db/host', Buffer.from('{bad'), { contentType: 'application/json' });
+      await eventually('it names the invalid value', () => errors.includes('"prod/shop/db/host"'));
+      await kv.put('prod/shop/db/host', 'db-2');
+      await eventually('it has what came', () => told.includes('db-2 false'));
+      await kv.delete('prod/shop/db/host');
+      await eventually('it has dropped what went', () => told.endsWith('db-1 false\n'));
     } finally {
       program.kill();
     }
