@@ -36,9 +36,12 @@ export const revert: ClientCommand = {
 
 /** The folder `a/` does not include the key `a`, which the user may have meant. */
 async function refuseKey(kv: KvClient, name: string, at: ReadPoint): Promise<void> {
-  // A role that is limited to the folder cannot read the key, and the plan reports any other error.
   const exists = (point: ReadPoint) =>
-    kv.get(name, { ...point, omitLarge: true }).then(Boolean, () => false);
+    kv.get(name, { ...point, omitLarge: true }).then(Boolean, (error: unknown) => {
+      // A role that is limited to the folder cannot read the key. The plan reports a lost history.
+      if (KvError.is(error, 'PERMISSION_DENIED', 'REVISION_COMPACTED')) return false;
+      throw error;
+    });
   if (!(await exists({})) && !(await exists(at))) return;
   throw new UsageError(
     `${name} is a key: add --key to revert it, or write ${name}/ for the keys below it`,
