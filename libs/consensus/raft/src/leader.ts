@@ -37,6 +37,7 @@ import type {
   MemberStatus,
   ProposeResult,
   TransferResult,
+  UnconfirmedIndex,
 } from './raft-status.ts';
 import { type HeldLease, Lease } from './read-index/lease.ts';
 import { ReadRounds } from './read-index/read-rounds.ts';
@@ -205,6 +206,13 @@ export class Leader {
 
   overlapReadRound(): void {
     this.#reads.allowOverlap();
+  }
+
+  get unconfirmedIndex(): UnconfirmedIndex | undefined {
+    if (!this.#membershipChanges.hasCommittedInTerm) return undefined;
+    const { log, membership } = this.#state;
+    const { voters, outgoing } = membership.configuration;
+    return { index: log.commitIndex, voters, outgoing };
   }
 
   get lease(): HeldLease | undefined {

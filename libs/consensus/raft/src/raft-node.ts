@@ -35,6 +35,7 @@ import type {
   ProposeResult,
   RaftStatus,
   TransferResult,
+  UnconfirmedIndex,
 } from './raft-status.ts';
 import type { HeldLease } from './read-index/lease.ts';
 import type { HardState, Ready, SoftState } from './ready.ts';
@@ -142,6 +143,14 @@ export class RaftNode {
    */
   overlapReadRound(): void {
     this.#roles.leaderRole?.overlapReadRound();
+  }
+
+  /**
+   * What a reader needs in order to confirm this leader itself (`DESIGN.md`, "A reader confirms the
+   * leader"). Undefined unless this replica leads, and has committed an entry of its term.
+   */
+  get unconfirmedIndex(): UnconfirmedIndex | undefined {
+    return this.#roles.leaderRole?.unconfirmedIndex;
   }
 
   /**

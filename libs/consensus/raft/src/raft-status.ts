@@ -3,7 +3,7 @@
  * `ready.ts`.
  */
 import type { LogIndex, NodeId, Term } from '@kvstore/std';
-import type { ConfigurationAt } from './membership/configuration.ts';
+import type { Configuration, ConfigurationAt } from './membership/configuration.ts';
 import type { Role } from './ready.ts';
 
 export interface NotLeader {
@@ -52,6 +52,11 @@ export type ChangeRefusal =
   | 'transferring';
 
 export type TransferResult = 'started' | 'not-leader' | 'not-a-voter' | 'transferring';
+
+/** A leader's commit index, and the voters of which a quorum has to confirm its term. */
+export interface UnconfirmedIndex extends Pick<Configuration, 'voters' | 'outgoing'> {
+  readonly index: LogIndex;
+}
 
 /** What a leader knows about one member. */
 export interface MemberStatus {

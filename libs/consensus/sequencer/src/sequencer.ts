@@ -34,6 +34,7 @@ import {
   ReadBarrier,
   SenderRole,
   SpaceLevel,
+  type TermReply,
 } from '@kvstore/contract';
 import { crash, DiskError, LOG_START, type LogIndex, logIndex, type NodeId } from '@kvstore/std';
 import {
@@ -817,6 +818,7 @@ export class Sequencer {
         this.#proposer.enqueue(propose, reply);
       },
       onReadIndex: (gateway, isBusy, answer) => this.#readBarrier.add({ gateway, isBusy, answer }),
+      onTermQuery: (gateway) => this.#answerTermQuery(gateway),
       onPull: (pull, { role, name }, reply) => {
         if (role === SenderRole.storage && pull.from === READERS_REPORT_INDEX) {
           if (name === this.#options.node) this.#space.recordStorageLevel(pull.maxBytes);
@@ -899,6 +901,17 @@ export class Sequencer {
   #onLeaderSuspected(): void {
     this.#ticker.wake();
     this.#options.lanes.data.probe();
+  }
+
+  /** Does not end a rest: the gateway needs no heartbeat, and has not missed the leader. */
+  #answerTermQuery(gateway: string): Omit<TermReply, 'clusterTag'> {
+    const unconfirmed = this.#raft.unconfirmedIndex;
+    if (unconfirmed !== undefined) {
+      // The reads will wait for their storage to apply the index.
+      this.#broadcast?.onReadIndexRequest(gateway);
+      this.counters.readIndexRequests += 1;
+    }
+    return { term: this.#softState.term, unconfirmed };
   }
 
   /**

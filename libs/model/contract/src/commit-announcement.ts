@@ -14,14 +14,12 @@ import {
   ByteWriter,
   chain,
   type Chain,
-  DecodeError,
-  decodeUtf8,
   encodeUtf8,
-  isNodeId,
   logIndex,
   type LogIndex,
   type NodeId,
 } from '@kvstore/std';
+import { readNodeId } from './propose.ts';
 
 /**
  * A node that is started by mistake with another cluster's directory or founders may send
@@ -86,14 +84,8 @@ export function decodeAnnouncement(body: Uint8Array): CommitAnnouncement {
     epoch: reader.u32(),
     archiveFrom: logIndex(reader.u64()),
     restMs: reader.u16(),
-    members: reader.list(reader.u8(), decodeNode),
+    members: reader.list(reader.u8(), readNodeId),
   };
   reader.end();
   return announcement;
-}
-
-function decodeNode(reader: ByteReader): NodeId {
-  const name = decodeUtf8(reader.bytes8());
-  if (!isNodeId(name)) throw new DecodeError('bad node id');
-  return name;
 }

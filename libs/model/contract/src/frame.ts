@@ -89,6 +89,10 @@ export const FrameKind = {
   queryReplyUnderRules: 28,
   encryptedArchive: 29,
   commitNotice: 30,
+  termQuery: 31,
+  termReply: 32,
+  earlyRead: 33,
+  earlyReadReply: 34,
 } as const;
 export type FrameKind = (typeof FrameKind)[keyof typeof FrameKind];
 
@@ -122,6 +126,10 @@ const sendersOf: Readonly<Record<FrameKind, readonly SenderRole[]>> = {
   [FrameKind.queryReplyUnderRules]: ['storage'],
   [FrameKind.encryptedArchive]: ['consensus'],
   [FrameKind.commitNotice]: ['consensus'],
+  [FrameKind.termQuery]: ['gateway'],
+  [FrameKind.termReply]: ['consensus'],
+  [FrameKind.earlyRead]: ['gateway'],
+  [FrameKind.earlyReadReply]: ['storage'],
 };
 
 /**

@@ -19,6 +19,7 @@ import {
 } from '@kvstore/std';
 import { hostileBytes, type HostileDecoder } from '@kvstore/testing';
 import { decodeCommitNotice, encodeCommitNotice } from './commit-notice.ts';
+import { decodeEarlyReadReply, encodeEarlyReadReply } from './early-read.ts';
 import {
   appendCommand,
   beginBatch,
@@ -77,6 +78,12 @@ import {
   encodeSnapshotReply,
   encodeSnapshotRequest,
 } from './snapshot.ts';
+import {
+  decodeTermQuery,
+  decodeTermReply,
+  encodeTermQuery,
+  encodeTermReply,
+} from './term-query.ts';
 
 const corpus = join(import.meta.dirname, '../testdata/hostile');
 const bytes = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text));
@@ -127,6 +134,43 @@ messages(
   ],
   encodeReadIndexReply,
   decodeReadIndexReply,
+);
+messages(
+  'term query',
+  [{ to: 'voter' }, { to: 'leader' }, { to: 'leader-of-busy-gateway' }],
+  encodeTermQuery,
+  decodeTermQuery,
+);
+messages(
+  'term reply',
+  [
+    { clusterTag: 1, term: term(2), unconfirmed: undefined },
+    {
+      clusterTag: 2 ** 52 - 1,
+      term: term(2),
+      unconfirmed: { index: logIndex(3), voters: [route.home], outgoing: [nodeId('node-2')] },
+    },
+  ],
+  encodeTermReply,
+  decodeTermReply,
+  { isOpenEnded: true },
+);
+messages(
+  'early read reply',
+  [
+    {
+      accessRevision: 4,
+      body: {
+        status: 1,
+        revision: revision(5),
+        answers: [{ kind: 1, bytes: bytes('record') }],
+        clusterTag: 9,
+        applied: logIndex(7),
+      },
+    },
+  ],
+  encodeEarlyReadReply,
+  decodeEarlyReadReply,
 );
 messages(
   'live',

@@ -199,6 +199,10 @@ export {
   encodeReadIndexRequest,
 } from './read-index.ts';
 export type { ReadIndexReply, ReadIndexRequest } from './read-index.ts';
+export { TERM_QUERY, TERM_REPLY } from './term-query.ts';
+export type { TermQuery, TermReply, UnconfirmedIndex } from './term-query.ts';
+export { EARLY_READ, EARLY_READ_REPLY, type EarlyReadReply } from './early-read.ts';
+export { FormerStarts } from './former-starts.ts';
 export {
   AnswerKind,
   decodeRead,

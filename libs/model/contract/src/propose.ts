@@ -147,6 +147,12 @@ function refusalReason(value: number): RefusalReason {
 }
 
 /** A node id in a u8-length field; empty means none. */
+export function readNodeId(reader: ByteReader): NodeId {
+  const node = readOptionalNodeId(reader);
+  if (node === undefined) throw new DecodeError('bad node id');
+  return node;
+}
+
 export function readOptionalNodeId(reader: ByteReader): NodeId | undefined {
   const name = reader.name8();
   if (name === '') return undefined;

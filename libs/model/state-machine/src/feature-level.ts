@@ -44,7 +44,8 @@
  *       A leader that is short of disk space pauses the builds of indexes.
  *       The puts of a transaction keep the versions and times that a restore gives them.
  *   33. A flat transaction has up to 4,096 operations, and conditions on ranges.
- *   34. A revision has an author, and may have a message.
+ *   34. A revision has an author, and may have a message. All members answer term queries and early
+ *       reads.
  */
 export const FEATURE_LEVEL = 34;
 
@@ -61,7 +62,7 @@ export const LEVEL_FLOOR = 31;
 export const LEVEL_FEATURES = {
   32: 'reads at a time, counters that are JSON, index builds that pause on a full disk, and restored jobs that keep their versions',
   33: 'transactions with more than 512 operations, or with a condition on a range',
-  34: 'authors and messages of revisions',
+  34: 'authors and messages of revisions, and reads in one round trip',
 } satisfies Record<number, string> & Record<typeof FEATURE_LEVEL, string>;
 
 export const NESTED_TRANSACTIONS_LEVEL = 17;
@@ -85,6 +86,7 @@ export const SINK_RUNS_LEVEL = 32;
 export const TIME_QUERY_LEVEL = 32;
 export const FOLDER_TRANSACTIONS_LEVEL = 33;
 export const AUTHORS_LEVEL = 34;
+export const TERM_QUERIES_LEVEL = 34;
 
 /** The level of the first release, which cannot open data of a higher level. */
 export const FIRST_RELEASE_LEVEL = 1;

@@ -39,6 +39,7 @@ class Harness {
     timers: this.time,
     served: {
       isServing: () => this.serves,
+      clusterTag: () => 7,
       appliedPosition: () => ({ index: logIndex(5), revision: revision(5) }),
       need: () => undefined,
       tryConfineError: (error: unknown) => error instanceof RangeError,

@@ -98,6 +98,7 @@ class Harness {
     timers: this.time,
     served: {
       isServing: () => true,
+      clusterTag: () => 7,
       appliedPosition: () => ({ index: this.machine.appliedIndex, revision: this.reachedRevision }),
       need: () => undefined,
       tryConfineError: (error: unknown) => error instanceof RangeError,

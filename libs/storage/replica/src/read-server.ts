@@ -1,6 +1,6 @@
 /**
  * Receives three kinds of request from gateways:
- *   - batches of single-key reads
+ *   - batches of single-key reads, also early ones, whose replies name the index that was applied
  *   - queries, such as for a range, which also arrive in `onRead` and are passed to `QueryServer`
  *   - outcome queries, which ask for the results of write batches
  *
@@ -21,6 +21,8 @@ import {
   type BusMessage,
   claimedKind,
   decodeOutcomesQuery,
+  EARLY_READ,
+  EARLY_READ_REPLY,
   type FrameCodec,
   FrameKind,
   Limits,
@@ -74,11 +76,12 @@ export class ReadServer {
       this.#queryServer.onQuery(message);
       return;
     }
-    const batch = this.#frames.unwrap(message.payload, READ)?.body;
+    const batch = this.#frames.unwrap(message.payload, isEarly(message) ? EARLY_READ : READ)?.body;
     if (batch === undefined) return;
     const awaited = { index: batch.minIndex, revision: batch.minRevision };
-    // Record the read: the leader sends entries sooner to a storage that has readers.
-    this.#readers.recordRead(awaited);
+    // The leader sends entries sooner to a storage that has readers. An early read is linearizable,
+    // so the leader hears of it from the gateway.
+    if (!isEarly(message)) this.#readers.recordRead(awaited);
     whenReached(this.#replica, this.#waiters, awaited, batch.waitMs, (status) => {
       if (status !== ReadStatus.served) this.#refuseRead(message, status);
       else if (this.#queue.canRunNow)
@@ -164,7 +167,14 @@ export class ReadServer {
 
   #reply(message: BusMessage, status: ReadStatus, answers: readonly ReadAnswer[]): void {
     const { revision, accessRevision } = this.#replica.stateMachine();
-    message.respond(wrapReadReply(this.#frames, accessRevision, { status, revision, answers }));
+    if (!isEarly(message)) {
+      message.respond(wrapReadReply(this.#frames, accessRevision, { status, revision, answers }));
+      return;
+    }
+    const clusterTag = this.#replica.clusterTag() ?? 0;
+    const applied = this.#replica.appliedPosition().index;
+    const body = { status, revision, answers, clusterTag, applied };
+    message.respond(this.#frames.wrap(EARLY_READ_REPLY, term(0), { accessRevision, body }));
   }
 
   onOutcomesQuery(message: BusMessage): void {
@@ -241,4 +251,8 @@ export class ReadServer {
     }
     return { batchNo, status: OutcomeStatus.decided, bytes: stored };
   }
+}
+
+function isEarly({ payload }: BusMessage): boolean {
+  return claimedKind(payload) === FrameKind.earlyRead;
 }

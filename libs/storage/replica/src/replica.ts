@@ -800,6 +800,7 @@ export class Replica {
   #createServingView(): Served {
     return {
       isServing: () => this.#isServing,
+      clusterTag: () => this.#clusterTag,
       stateMachine: () => this.#stateMachine,
       appliedPosition: () => this.#appliedPosition(),
       need: (index: LogIndex) => this.#catchUp.ensureAppliedUpTo(index),

@@ -10,6 +10,8 @@ import type { AwaitedPosition, Waiters } from './waiters.ts';
 /** The replica, as seen by the code that answers reads. */
 export interface Served {
   isServing(): boolean;
+  /** The cluster to which the data belongs. */
+  clusterTag(): number | undefined;
   /** Returns a new instance after each replacement of the store. */
   stateMachine(): StateMachine;
   /** The log index and revision that have been applied. A read waits for a position of the same form. */

@@ -25,6 +25,7 @@ beforeEach(() => {
   const served = {
     isServing: () => serves,
     stateMachine: () => machine,
+    clusterTag: () => 7,
     appliedPosition: () => ({ index: machine.appliedIndex, revision: machine.revision }),
     need: () => undefined,
     tryConfineError: (error: unknown) => error instanceof RangeError,

@@ -2,14 +2,14 @@
  * Connects a member's sequencer to the bus: verifies and decodes incoming frames, and signs
  * outgoing frames, which carry its term. Each lane, `data` or `control`, is a separate connection.
  * The frames are:
- *   - Requests, which get a reply: proposals, read-index requests, and pulls of entries.
+ *   - Requests, which get a reply: proposals, term queries, read-index requests, and pulls.
  *   - Raft messages.
  *   - Commit announcements and beacons (status messages of storages).
  *   - Committed entries for storages. A follower that feeds its storage from its own log gets a
  *     commit notice instead, which names the indexes.
  *
- * For proposals, their replies and committed entries, `frames.wrap` encodes and signs a frame only
- * if it leaves this thread. All other frames are signed at once.
+ * For proposals, term queries, their replies and committed entries, `frames.wrap` encodes and signs a
+ * frame only if it leaves this thread. All other frames are signed at once.
  *
  * Invariant: a message from a separately founded cluster, or a Raft message from an earlier start
  * of its sender, is dropped and counted. Requests name no founded cluster, so they are exempt.
@@ -32,6 +32,7 @@ import {
   encodeAnnouncement,
   encodePullReply,
   encodeReadIndexReply,
+  FormerStarts,
   FrameCodec,
   FrameKind,
   FrameRefusal,
@@ -51,11 +52,13 @@ import {
   type Sender,
   SenderRole,
   Subjects,
+  TERM_QUERY,
+  TERM_REPLY,
+  type TermReply,
 } from '@kvstore/contract';
 import type { Message } from '@kvstore/raft';
 import { type ByteParts, isNodeId, type NodeId, type Term } from '@kvstore/std';
 import type { DiskState } from '../members/member-disks.ts';
-import { FormerStarts } from '../start/former-starts.ts';
 import { decodeMessage, type Envelope, messageParts } from './raft-codec.ts';
 import type { SequencerOptions } from '../sequencer-options.ts';
 
@@ -63,6 +66,7 @@ import type { SequencerOptions } from '../sequencer-options.ts';
 export interface WireListener {
   onPropose(propose: Propose, reply: (reply: ProposeReply) => void): void;
   onReadIndex(gateway: string, isBusy: boolean, reply: (reply: ReadIndexReply) => void): void;
+  onTermQuery(gateway: string): Omit<TermReply, 'clusterTag'>;
   onPull(pull: Pull, sender: Sender, reply: (reply: Omit<PullReply, 'clusterTag'>) => void): void;
   /** A beacon of the storage of `node`. */
   onBeacon(node: NodeId, beacon: Beacon): void;
@@ -163,9 +167,10 @@ export class Wire {
     this.#listen('data', ownSubject(ConsensusOperation.propose), (m) =>
       this.#onPropose(m, listener),
     );
-    this.#listen('data', ownSubject(ConsensusOperation.readIndex), (m) =>
-      this.#onReadIndex(m, listener),
-    );
+    this.#listen('data', ownSubject(ConsensusOperation.readIndex), (m) => {
+      if (claimedKind(m.payload) === FrameKind.termQuery) this.#onTermQuery(m, listener);
+      else this.#onReadIndex(m, listener);
+    });
     this.#listen('data', ownSubject(ConsensusOperation.pull), (m) => this.#onPull(m, listener));
     this.#listen('data', ownSubject(ConsensusOperation.raft), onRaftSubject);
     this.#listen('control', ownSubject(ConsensusOperation.vote), onRaftSubject);
@@ -246,6 +251,14 @@ export class Wire {
     listener.onPropose(propose, (reply) => {
       message.respond(this.frames.wrap(PROPOSE_REPLY, this.#currentTerm(), reply));
     });
+  }
+
+  #onTermQuery(message: BusMessage, listener: WireListener): void {
+    const query = this.frames.unwrap(message.payload, TERM_QUERY);
+    if (query === undefined) return;
+    const { term, unconfirmed } = listener.onTermQuery(query.sender.name);
+    const reply = { clusterTag: this.#clusterTag, term, unconfirmed };
+    message.respond(this.frames.wrap(TERM_REPLY, term, reply));
   }
 
   #onReadIndex(message: BusMessage, listener: WireListener): void {

@@ -2,8 +2,8 @@
  * Detects frames from an earlier incarnation of a process. They must be ignored, whether they were
  * sent before a restart or by a process that runs on an old copy of the disk.
  */
-import type { Sender } from '@kvstore/contract';
 import { LRUCache } from 'lru-cache';
+import type { Sender } from './frame.ts';
 
 /** The maximum number of tracked senders. Exceeds the number of current and removed members combined. */
 const NAMES_MAX = 512;

@@ -1,0 +1,38 @@
+import {
+  clusterTagOf,
+  ConsensusOperation,
+  FrameCodec,
+  SenderRole,
+  TERM_QUERY,
+  TERM_REPLY,
+} from '@kvstore/contract';
+import { nodeId, term } from '@kvstore/std';
+import { Group } from '../sequencer-group.test-support.ts';
+import { identity, subjects } from '../sequencer.test-support.ts';
+
+test('every member names its term, and the leader also its index and its voters, without a round', async () => {
+  const group = new Group();
+  await group.startAll();
+  try {
+    await group.commitTo(2);
+    const leader = group.leader!;
+    const { node: leaderId, commitIndex, clusterId, term: leaderTerm } = leader.status();
+    const { voters } = leader.configuration;
+    const sender = { role: SenderRole.gateway, name: 'gateway-1', incarnation: 1 };
+    const frames = new FrameCodec({ ...identity, sender });
+    const ask = async (node: string) => {
+      const subject = subjects.consensus(nodeId(node), ConsensusOperation.readIndex);
+      const query = frames.wrap(TERM_QUERY, term(0), { to: 'voter' });
+      return frames.unwrap(await group.bus.request(subject, query, 60_000), TERM_REPLY)!.body;
+    };
+    const common = { clusterTag: clusterTagOf(clusterId!), term: leaderTerm };
+    const claim = await ask(leaderId);
+    expect(claim).toMatchObject({ ...common, unconfirmed: { voters, outgoing: [] } });
+    expect(claim.unconfirmed?.index).toBeGreaterThanOrEqual(commitIndex);
+    const follower = voters.find((each) => each !== leaderId)!;
+    expect(await ask(follower)).toEqual({ ...common, unconfirmed: undefined });
+    expect(leader.counters.readIndexGroups).toBe(0);
+  } finally {
+    await group.stopAll();
+  }
+});
