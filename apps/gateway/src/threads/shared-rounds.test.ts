@@ -5,6 +5,8 @@ import {
   type Payload,
   READ_BARRIER_MS,
   SenderRole,
+  TERM_QUERY,
+  type TermQuery,
 } from '@kvstore/contract';
 import { term } from '@kvstore/std';
 import { VirtualTime } from '@kvstore/testing';
@@ -68,4 +70,22 @@ test('three of four busy threads share a request, and other requests do not wait
   await rounds.requesterFor(1)('storage', query, 1_000);
   expect(await Promise.all([...held, ask(3)])).toEqual([1, 1, 1]);
   expect(sent).toEqual(['storage', 'a']);
+});
+
+test('busy threads share a term query to the leader, but not with a read-index request', async () => {
+  const { time, sent, rounds, ask } = recordingRounds();
+  const query = async (thread: number, to: TermQuery['to'], subject = 'a'): Promise<number> => {
+    const frame = frames.wrap(TERM_QUERY, term(1), { to });
+    const reply = await rounds.requesterFor(thread)(subject, frame, 1_000);
+    return (reply as Uint8Array)[0] as number;
+  };
+  const first = [1, 2, 3, 4].map((thread) => query(thread, 'leader-of-busy-gateway'));
+  time.goTo(time.monotonicMs() + READ_BARRIER_MS);
+  await Promise.all(first);
+  sent.length = 0;
+
+  const held = [1, 2].map((thread) => query(thread, 'leader-of-busy-gateway'));
+  await query(1, 'voter', 'b');
+  expect(await Promise.all([...held, ask(3)])).toEqual([1, 1, 2]);
+  expect(sent).toEqual(['b', 'a', 'a']);
 });

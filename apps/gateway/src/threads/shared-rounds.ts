@@ -17,6 +17,8 @@ import {
   FrameKind,
   type Payload,
   ReadBarrier,
+  type ReadIndexRequest,
+  TERM_QUERY,
 } from '@kvstore/contract';
 
 interface HeldRequest extends BarrierRequest {
@@ -50,28 +52,39 @@ export class ReadIndexMerger {
     // To reuse it here, each thread poses as a separate gateway.
     const gateway = String(index);
     return (subject, payload, timeoutMs) => {
-      const request =
-        claimedKind(payload) === FrameKind.readIndex
-          ? this.#frames.receive(payload, FrameKind.readIndex, decodeReadIndexRequest)
-          : undefined;
+      const request = this.#requestToLeader(payload);
       if (request === undefined) return this.#bus.request(subject, payload, timeoutMs);
-      const { isBusy } = request.body;
+      const { isBusy } = request;
       return new Promise((resolve) => {
         this.#barrier.add({ gateway, isBusy, subject, payload, timeoutMs, resolve });
       });
     };
   }
 
+  /** Undefined for anything but a request for the leader's index. */
+  #requestToLeader(payload: Payload): ReadIndexRequest | undefined {
+    const kind = claimedKind(payload);
+    if (kind === FrameKind.readIndex)
+      return this.#frames.receive(payload, FrameKind.readIndex, decodeReadIndexRequest)?.body;
+    if (kind !== FrameKind.termQuery) return undefined;
+    const to = this.#frames.unwrap(payload, TERM_QUERY)?.body.to;
+    return to === undefined || to === 'voter' ? undefined : { isBusy: to !== 'leader' };
+  }
+
   #send(group: readonly HeldRequest[]): void {
-    // After an election, threads may ask different leaders.
-    for (const subject of new Set(group.map((request) => request.subject))) {
-      const requestsToLeader = group.filter((request) => request.subject === subject);
+    // After an election, threads may ask different leaders. Each kind of frame has its own reply.
+    const alike = Map.groupBy(
+      group,
+      ({ subject, payload }) => `${subject} ${claimedKind(payload)}`,
+    );
+    for (const requestsToLeader of alike.values()) {
       // Forward one request for the group. Prefer a busy one, so that the leader sees this gateway
       // as busy.
       const representative = requestsToLeader.reduce((chosen, request) =>
         request.isBusy ? request : chosen,
       );
-      const reply = this.#bus.request(subject, representative.payload, representative.timeoutMs);
+      const { subject, payload, timeoutMs } = representative;
+      const reply = this.#bus.request(subject, payload, timeoutMs);
       for (const { resolve } of requestsToLeader) resolve(reply);
     }
   }

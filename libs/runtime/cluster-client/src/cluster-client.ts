@@ -300,6 +300,7 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
     });
     this.#reader = new Reader({
       ...sharedOptions,
+      featureLevel: () => this.#featureLevels.level,
       lease: options.lease,
       busyReadsMin: options.busyReadsMin,
       longRoundTripMs: options.longRoundTripMs,

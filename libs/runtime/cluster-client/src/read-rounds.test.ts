@@ -3,6 +3,7 @@ import {
   encodeReadIndexReply,
   FrameCodec,
   FrameKind,
+  LEVEL_FLOOR,
   OPEN_ROUNDS_MAX,
   type SenderRole,
   Subjects,
@@ -39,6 +40,7 @@ function gatewayAt(link: { roundTripMs: number }) {
       frames: codecOf('gateway'),
       subjects: new Subjects('c', 'g0'),
       routing: { leader: LEADER, home: LEADER, term: term(1) } as Routing,
+      featureLevel: () => LEVEL_FLOOR,
       clock: time,
       timers: time,
       onFatal: (error) => {
@@ -47,6 +49,7 @@ function gatewayAt(link: { roundTripMs: number }) {
     },
     {
       wouldQueue: () => false,
+      sendEarly: () => undefined,
       send: (reads, index) => {
         for (const read of reads) {
           expect(index).toBeGreaterThanOrEqual(arrivedAtMs.get(read)!);

@@ -2,8 +2,9 @@
  * Decides when a gateway's reads are sent to its home storage.
  *
  * A linearizable read must see every write that was committed before it arrived. So the gateway
- * first asks the leader for its commit index, and the storage answers once it has applied that
- * index. One such request to the leader is a round (Raft's ReadIndex). All waiting reads share it.
+ * gets the leader's commit index (`IndexRequests`), and the storage answers from a state that has
+ * applied it. One such request is a round (Raft's ReadIndex). All waiting reads share it. A gateway
+ * that is not busy asks the storage at the same time, and not only afterwards (ADR 56).
  * While a round is open, new reads wait for the next one. That starts early only if round trips
  * are long (`RoundPace`).
  *
@@ -27,37 +28,15 @@
  *   3. If no storage answers a read, it is sent again with the same index, without a new round. A
  *      newer index for each retry would stay ahead of storages that lag steadily.
  */
-import {
-  type Bus,
-  BusError,
-  ConsensusOperation,
-  decodeReadIndexReply,
-  encodeReadIndexRequest,
-  type FrameCodec,
-  FrameKind,
-  OPEN_ROUNDS_MAX,
-  RoundPace,
-  type Subjects,
-} from '@kvstore/contract';
-import {
-  Alarm,
-  type Clock,
-  DecodeError,
-  logIndex,
-  type LogIndex,
-  type NodeId,
-  type Timers,
-} from '@kvstore/std';
+import { OPEN_ROUNDS_MAX, RoundPace } from '@kvstore/contract';
+import { TERM_QUERIES_LEVEL } from '@kvstore/state-machine';
+import { Alarm, logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
 import { Gathering } from './gathering.ts';
-import type { Routing } from './routing.ts';
+import { IndexRequests, type IndexRequestsOptions } from './read-index/index-requests.ts';
 import type { WaitingRead } from './waiting-read.ts';
 
-export interface ReadRoundsOptions {
-  readonly bus: Bus;
-  readonly frames: FrameCodec;
-  readonly subjects: Subjects;
-  readonly routing: Routing;
-  readonly clock: Clock;
+export interface ReadRoundsOptions extends IndexRequestsOptions {
+  readonly featureLevel: () => number;
   readonly timers: Timers;
   /** Returns the commit index while a leader in this process has a valid lease. */
   readonly lease?: (() => LogIndex | undefined) | undefined;
@@ -67,13 +46,17 @@ export interface ReadRoundsOptions {
    */
   readonly busyReadsMin?: number | undefined;
   readonly longRoundTripMs?: number | undefined;
-  readonly onFatal: (error: unknown) => void;
 }
 
 /** Receives the reads that are ready to be sent. */
 export interface ReadSink {
   /** Sends reads, to be served from a state that has applied `minIndex`. */
   send(reads: readonly WaitingRead[], minIndex: LogIndex): void;
+  /**
+   * Asks a storage at once, if that is worthwhile. The result then replaces `send` for these reads,
+   * which are not answered before it is called.
+   */
+  sendEarly(reads: readonly WaitingRead[]): ((minIndex: LogIndex) => void) | undefined;
   /**
    * Whether these reads would only be queued. When that changes, `resume` is called or the next
    * periodic `sweep` notices.
@@ -84,13 +67,12 @@ export interface ReadSink {
 interface Round {
   readonly reads: readonly WaitingRead[];
   readonly startedAtMs: number;
+  confirmEarly?: ReturnType<ReadSink['sendEarly']>;
 }
 
 /** A round is abandoned after this time without an answer, plus twice a long round trip. */
 const ROUND_OVERDUE_MS = 100;
 const ROUND_OVERDUE_MS_MAX = 1_000;
-/** An overdue answer is still used within this time. */
-const ROUND_TIMEOUT_MS = 5_000;
 /** A minimum index that every storage has reached. */
 const ANY_INDEX = logIndex(0);
 /** The default of `busyReadsMin`. */
@@ -106,6 +88,7 @@ const LONE_READS_MIN = 8;
 export class ReadRounds {
   readonly #options: ReadRoundsOptions;
   readonly #sink: ReadSink;
+  readonly #indexes: IndexRequests;
   #awaitingRound: WaitingRead[] = [];
   /** Reads that need no round and are about to be sent. */
   #directReads: WaitingRead[] = [];
@@ -130,6 +113,7 @@ export class ReadRounds {
   constructor(options: ReadRoundsOptions, sink: ReadSink) {
     this.#options = options;
     this.#sink = sink;
+    this.#indexes = new IndexRequests(options);
     this.#pace = new RoundPace(options.longRoundTripMs);
     this.#overlapAlarm = new Alarm(options.clock, options.timers, () => this.#tryStartRound());
     this.#gathering = new Gathering(
@@ -172,6 +156,7 @@ export class ReadRounds {
    */
   sweep(): void {
     const { clock, routing } = this.#options;
+    this.#indexes.sweep(this.#pace.distanceMs);
     const overdueMs = Math.min(ROUND_OVERDUE_MS + 2 * this.#pace.distanceMs, ROUND_OVERDUE_MS_MAX);
     for (const round of this.#openRounds) {
       if (round.startedAtMs + overdueMs > clock.monotonicMs()) break;
@@ -225,22 +210,38 @@ export class ReadRounds {
       this.#options.routing.wakeFollowers();
       return;
     }
-    const round = { reads: this.#awaitingRound, startedAtMs: this.#options.clock.monotonicMs() };
+    const startedAtMs = this.#options.clock.monotonicMs();
+    const round: Round = { reads: this.#awaitingRound, startedAtMs };
     this.#awaitingRound = [];
     this.#openRounds = [...this.#openRounds, round];
-    this.#pace.recordStart(round.startedAtMs);
+    this.#pace.recordStart(startedAtMs);
     // Load is measured over two rounds, because a client that misses one round is in the next. With
     // 40 clients, for example, rounds of 2 and of 38 reads may alternate.
     const isBusy =
       this.#lastRoundSize + round.reads.length >= (this.#options.busyReadsMin ?? BUSY_READS_MIN);
     this.#lastRoundSize = round.reads.length;
-    this.#requestReadIndex(leader, isBusy).then(
+    this.#requestIndex(round, leader, isBusy).then(
       (index) => {
         if (index !== undefined) this.#onIndexGranted(round, index);
         else if (this.#openRounds.includes(round)) this.#abandonRound(round);
       },
       (error: unknown) => this.#options.onFatal(error),
     );
+  }
+
+  #requestIndex(round: Round, leader: NodeId, isBusy: boolean): Promise<LogIndex | undefined> {
+    if (this.#options.featureLevel() < TERM_QUERIES_LEVEL || this.#renewsLease(round, leader))
+      return this.#indexes.askLeader(leader, isBusy);
+    const index = this.#indexes.confirmLeader(leader, isBusy);
+    if (!isBusy) round.confirmEarly = this.#sink.sendEarly(round.reads);
+    return index;
+  }
+
+  /** Only heartbeats give the leader in this process the lease that further `lease` reads can use. */
+  #renewsLease({ reads }: Round, leader: NodeId): boolean {
+    const { lease, routing } = this.#options;
+    const isLeaderHere = lease !== undefined && routing.isLocalStorage(leader);
+    return isLeaderHere && reads.some(({ mayUseLease }) => mayUseLease);
   }
 
   /** If a round may start beside the open ones only later, sets the alarm for that time. */
@@ -261,7 +262,9 @@ export class ReadRounds {
     this.#pace.recordAnswer(round.startedAtMs, this.#options.clock.monotonicMs());
     const reads = round.reads.filter(needsIndex);
     for (const read of reads) read.hasIndex = true;
-    this.#sink.send(reads, index);
+    if (round.confirmEarly !== undefined && reads.length === round.reads.length)
+      round.confirmEarly(index);
+    else this.#sink.send(reads, index);
     this.#tryStartRound();
   }
 
@@ -275,33 +278,6 @@ export class ReadRounds {
 
   #close(round: Round): void {
     this.#openRounds = this.#openRounds.filter((open) => open !== round);
-  }
-
-  /** The index that the leader has granted; undefined when there is no answer or a refusal. */
-  async #requestReadIndex(leader: NodeId, isBusy: boolean): Promise<LogIndex | undefined> {
-    const { bus, frames, subjects, routing } = this.#options;
-    const frame = frames.seal(
-      FrameKind.readIndex,
-      routing.term,
-      encodeReadIndexRequest({ isBusy }),
-    );
-    try {
-      const subject = subjects.consensus(leader, ConsensusOperation.readIndex);
-      const answer = frames.open(
-        await bus.request(subject, frame, ROUND_TIMEOUT_MS),
-        FrameKind.readIndexReply,
-      );
-      if (answer === undefined) return undefined;
-      const reply = decodeReadIndexReply(answer.body);
-      if (reply.kind === 'not-leader') routing.recordLeaderHint(leader, reply.leader);
-      return reply.kind === 'granted' ? reply.index : undefined;
-    } catch (error) {
-      if (error instanceof DecodeError) return undefined;
-      if (!(error instanceof BusError)) throw error;
-      // On a timeout, `sweep` has already called `wakeFollowers`.
-      if (error.code !== 'TIMEOUT') routing.wakeFollowers();
-      return undefined;
-    }
   }
 }
 

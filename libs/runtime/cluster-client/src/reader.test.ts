@@ -1,4 +1,7 @@
-/** The reader against a leader that grants every round and storages of which some are silent. */
+/**
+ * The reader against a leader that grants every round and storages of which some are silent. They
+ * are of the previous release, and know no term queries. `read-index` has the tests of those.
+ */
 import { MemoryBus } from '@kvstore/bus';
 import {
   AnswerKind,
@@ -8,9 +11,9 @@ import {
   encodeAnnouncement,
   encodeReadIndexReply,
   encodeReadReply,
-  FEATURE_LEVEL,
   FrameCodec,
   FrameKind,
+  LEVEL_FLOOR,
   Limits,
   payloadBytes,
   ReadStatus,
@@ -160,7 +163,7 @@ describe('a reader', () => {
       lease: () => leased,
       onFatal: (error) => failures.push(error),
     });
-    client.learnLevel(FEATURE_LEVEL);
+    client.learnLevel(LEVEL_FLOOR);
     client.start();
     await eventually('every storage is heard', async () => {
       const { kind } = await client.get(get('first'), 1_000);

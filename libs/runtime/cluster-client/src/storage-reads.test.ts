@@ -8,6 +8,7 @@ import {
   encodeReadIndexReply,
   FrameCodec,
   FrameKind,
+  LEVEL_FLOOR,
   ReadStatus,
   Subjects,
 } from '@kvstore/contract';
@@ -189,7 +190,13 @@ test('ranges share the round that starts when those of the round before are sent
     after: () => ({ cancel() {} }),
   };
   const limits = { waitingReadsMax: 100, waitingQueriesMax: 100 };
-  const reader = new Reader({ ...options, ...limits, timers } as unknown as ReaderOptions);
+  const featureLevel = () => LEVEL_FLOOR;
+  const reader = new Reader({
+    ...options,
+    ...limits,
+    timers,
+    featureLevel,
+  } as unknown as ReaderOptions);
   const ask = async (
     query: Query,
     count: number,

@@ -7,16 +7,20 @@
  * Queries take turns (`QueryTurns`). A query whose answer is overdue is also sent to another storage,
  * if there is one, and the first answer counts.
  *
- * A ReadIndex round is one `read-index` request to the leader, shared by several linearizable
+ * A ReadIndex round is one request for the leader's commit index, shared by several linearizable
  * reads. The "backlog" consists of the queued scans whose round is complete. While there is a
  * backlog, a round for further scans is postponed, because they could not be sent anyway.
  *
- * Invariant: a storage gets no second copy of a query until the first is answered, or counts as lost.
+ * Invariants
+ *   1. A storage gets no second copy of a query until the first is answered, or counts as lost.
+ *   2. An early answer is used only if its storage had applied the index that is confirmed later.
  */
 import {
   type Bus,
   BusError,
   decodeQueryReply,
+  EARLY_READ,
+  EARLY_READ_REPLY,
   encodeQueryRequest,
   type Failure,
   type FrameCodec,
@@ -26,6 +30,7 @@ import {
   openQueryReply,
   type Payload,
   READ,
+  type ReadBatch,
   type ReadReply,
   ReadStatus,
   StorageOperation,
@@ -36,6 +41,7 @@ import type { Query } from '@kvstore/state-machine';
 import {
   type Clock,
   DecodeError,
+  logIndex,
   type LogIndex,
   type NodeId,
   revision,
@@ -45,6 +51,7 @@ import type { AccessView } from './access-view.ts';
 import type { BatchLimits } from './batch-limits.ts';
 import type { QueryAnswer } from './kv-cluster.ts';
 import { QueryTurns, type Turn } from './query-turns.ts';
+import { EarlyReadPace } from './read-index/early-read-pace.ts';
 import { getResultOf, overloaded, queryAnswerOf, readFailed } from './read-results.ts';
 import type { Routing } from './routing.ts';
 import {
@@ -87,6 +94,14 @@ interface Reply {
   readonly revision: Revision;
 }
 
+/** A batch of gets that was sent to one storage. */
+interface SentGets {
+  readonly gets: readonly WaitingGet[];
+  readonly minIndex: LogIndex;
+  readonly storage: NodeId;
+  readonly storageCount: number;
+}
+
 /** A query that was sent to one storage. */
 interface Copy {
   readonly turn: Turn;
@@ -113,6 +128,7 @@ export class StorageReads {
   readonly #turns = new QueryTurns((turn) => this.#sendQuery(turn));
   /** The unanswered copies that still hold their turn. */
   readonly #awaited = new Set<Copy>();
+  readonly #earlyPace = new EarlyReadPace();
 
   constructor(options: StorageReadsOptions, source: ReadSource) {
     this.#options = options;
@@ -162,6 +178,42 @@ export class StorageReads {
   }
 
   /**
+   * Asks a storage for a few gets before their index is known. Returns the function to call with
+   * that index, or undefined if nothing was sent.
+   */
+  sendEarly(reads: readonly WaitingRead[]): ((minIndex: LogIndex) => void) | undefined {
+    const { frames, routing, batchLimits, onFatal } = this.#options;
+    const isPlainGet = (read: WaitingRead): read is WaitingGet =>
+      read.kind === 'get' && !this.awaitsRevision(read);
+    if (reads.length > batchLimits.readsMax || !reads.every(isPlainGet)) return undefined;
+    const storages = routing.storagesByPreference();
+    const storage = this.#storageFor(reads, storages);
+    if (storage === undefined || !this.#earlyPace.takeTurn()) return undefined;
+    const batch = this.#batchOf(reads, logIndex(0));
+    const frame = frames.wrap(EARLY_READ, routing.term, batch);
+    const open = (payload: Payload) => unlessEmpty(frames.unwrap(payload, EARLY_READ_REPLY)?.body);
+    const replied = this.#request(storage, frame, batch.waitMs + REPLY_MS, open);
+    replied.catch(onFatal);
+    return (minIndex) => {
+      replied.then((reply) => {
+        const isUnusable =
+          reply !== undefined &&
+          (reply.applied < minIndex || reply.clusterTag !== routing.clusterTag);
+        if (isUnusable) {
+          this.#earlyPace.recordMiss();
+          this.send(reads, minIndex);
+          return;
+        }
+        this.#earlyPace.recordHit();
+        this.#concludeGets(
+          { gets: reads, minIndex, storage, storageCount: storages.length },
+          reply,
+        );
+      }, onFatal);
+    };
+  }
+
+  /**
    * Hands overdue queries back, for another storage. A query that has no other storage to go to
    * keeps its turn, so that a busy storage is not given more.
    */
@@ -185,23 +237,34 @@ export class StorageReads {
       this.#source.retryLater(gets, minIndex);
       return;
     }
-    const { minRevision, waitMs } = this.#waitConditionOf(gets, minIndex);
-    const reads = gets.map(({ request }) => request);
-    const frame = frames.wrap(READ, routing.term, { minIndex, minRevision, waitMs, reads });
-    const open = (payload: Payload) => openNonEmptyReadReply(frames, payload);
-    this.#request(storage, frame, waitMs + REPLY_MS, open).then((reply) => {
-      if (reply === undefined) routing.recordFailure(storage);
-      else routing.recordSuccess(storage);
-      if (reply === undefined || reply.status === ReadStatus.behind) {
-        recordTried(gets, storage, storages.length);
-        this.#source.retryLater(gets, minIndex);
-      } else if (reply.status === ReadStatus.served) {
-        this.#recordRevision(reply);
-        this.#resolveGets(gets, reply, minIndex);
-      } else {
-        for (const get of gets) failRead(get, failureOf(reply.status));
-      }
+    const batch = this.#batchOf(gets, minIndex);
+    const frame = frames.wrap(READ, routing.term, batch);
+    const open = (payload: Payload) => unlessEmpty(unwrapReadReply(frames, payload));
+    this.#request(storage, frame, batch.waitMs + REPLY_MS, open).then((reply) => {
+      this.#concludeGets({ gets, minIndex, storage, storageCount: storages.length }, reply);
     }, onFatal);
+  }
+
+  #batchOf(gets: readonly WaitingGet[], minIndex: LogIndex): ReadBatch {
+    const { minRevision, waitMs } = this.#waitConditionOf(gets, minIndex);
+    return { minIndex, minRevision, waitMs, reads: gets.map(({ request }) => request) };
+  }
+
+  /** `reply` is undefined if the storage has not answered in time. */
+  #concludeGets(sent: SentGets, reply: ReadReply | undefined): void {
+    const { routing } = this.#options;
+    const { gets, minIndex, storage, storageCount } = sent;
+    if (reply === undefined) routing.recordFailure(storage);
+    else routing.recordSuccess(storage);
+    if (reply === undefined || reply.status === ReadStatus.behind) {
+      recordTried(gets, storage, storageCount);
+      this.#source.retryLater(gets, minIndex);
+    } else if (reply.status === ReadStatus.served) {
+      this.#recordRevision(reply);
+      this.#resolveGets(gets, reply, minIndex);
+    } else {
+      for (const get of gets) failRead(get, failureOf(reply.status));
+    }
   }
 
   /** A storage answers only as many reads as its time and one frame allow. The rest are sent again. */
@@ -355,11 +418,9 @@ function openAnswerTo(
  * A successful reply must answer at least one read. Otherwise the storage would be asked for the
  * rest forever.
  */
-function openNonEmptyReadReply(
-  frames: FrameCodec,
-  payload: Payload,
-): OpenedAnswer<ReadReply> | undefined {
-  const reply = unwrapReadReply(frames, payload);
+function unlessEmpty<Opened extends OpenedAnswer<ReadReply>>(
+  reply: Opened | undefined,
+): Opened | undefined {
   const isEmpty = reply?.body.status === ReadStatus.served && reply.body.answers.length === 0;
   return isEmpty ? undefined : reply;
 }
