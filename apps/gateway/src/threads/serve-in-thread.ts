@@ -44,7 +44,7 @@ import { ThreadConnections } from './thread-connections.ts';
 const MAIN_THREAD_INDEX = 0;
 /**
  * A gateway with `busyReadsMin` recent reads counts as busy, and its ReadIndex requests wait to be
- * batched with others (ADR 33). For a thread, that threshold is `BUSY_READS_MIN` divided by the
+ * batched with others (ADR 41). For a thread, that threshold is `BUSY_READS_MIN` divided by the
  * number of threads. With many threads, a single client could then make a thread busy, so the
  * threshold never falls below this value.
  */

@@ -3,7 +3,6 @@ import {
   FrameCodec,
   FrameKind,
   type Payload,
-  READ_BARRIER_MS,
   SenderRole,
   TERM_QUERY,
   type TermQuery,
@@ -11,6 +10,7 @@ import {
 import { term } from '@kvstore/std';
 import { VirtualTime } from '@kvstore/testing';
 import * as fc from 'fast-check';
+import { READ_BARRIER_MS } from './read-barrier.ts';
 import { ReadIndexMerger } from './shared-rounds.ts';
 
 const frames = new FrameCodec({

@@ -1,25 +1,23 @@
 /**
  * Merges the ReadIndex requests of busy gateway threads into one request to the leader. A thread is
- * busy if it serves many concurrent reads. The leader merges the requests of gateways in the same
- * way (ADR 33). Requests of other threads are merged with them, but only busy threads are waited
- * for.
+ * busy if it serves many concurrent reads. Requests of other threads are merged with them, but only
+ * busy threads are waited for (ADR 41). Term queries to other voters are not merged.
  *
  * Invariant: a thread never joins a request that is already in flight, because the reply could be
  * stale.
  */
 import type { ClusterClientOptions } from '@kvstore/cluster-client';
 import {
-  type BarrierRequest,
   type Bus,
   claimedKind,
   decodeReadIndexRequest,
   type FrameCodec,
   FrameKind,
   type Payload,
-  ReadBarrier,
   type ReadIndexRequest,
   TERM_QUERY,
 } from '@kvstore/contract';
+import { type BarrierRequest, ReadBarrier } from './read-barrier.ts';
 
 interface HeldRequest extends BarrierRequest {
   readonly subject: string;
@@ -47,16 +45,13 @@ export class ReadIndexMerger {
    * Returns `Bus.request` for the thread with this index. Requests other than ReadIndex are
    * forwarded immediately.
    */
-  requesterFor(index: number): Bus['request'] {
-    // `ReadBarrier` is the class with which the leader groups the requests of different gateways.
-    // To reuse it here, each thread poses as a separate gateway.
-    const gateway = String(index);
+  requesterFor(thread: number): Bus['request'] {
     return (subject, payload, timeoutMs) => {
       const request = this.#requestToLeader(payload);
       if (request === undefined) return this.#bus.request(subject, payload, timeoutMs);
       const { isBusy } = request;
       return new Promise((resolve) => {
-        this.#barrier.add({ gateway, isBusy, subject, payload, timeoutMs, resolve });
+        this.#barrier.add({ thread, isBusy, subject, payload, timeoutMs, resolve });
       });
     };
   }
@@ -78,8 +73,8 @@ export class ReadIndexMerger {
       ({ subject, payload }) => `${subject} ${claimedKind(payload)}`,
     );
     for (const requestsToLeader of alike.values()) {
-      // Forward one request for the group. Prefer a busy one, so that the leader sees this gateway
-      // as busy.
+      // Forward one request for the group. Prefer a busy one, so that a leader of the previous release
+      // sees this gateway as busy.
       const representative = requestsToLeader.reduce((chosen, request) =>
         request.isBusy ? request : chosen,
       );

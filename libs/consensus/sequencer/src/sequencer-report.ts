@@ -8,8 +8,6 @@ export interface SequencerCounters {
   batchesProposed: number;
   proposalsRefused: number;
   readIndexRequests: number;
-  /** The groups of gateways' requests that `ReadBarrier` has released. */
-  readIndexGroups: number;
   pullsServed: number;
   /** Times that this leader reconnected because commits stalled. */
   reconnects: number;

@@ -24,14 +24,12 @@
  *   2. An error of the log or the hard state stops the process, unless it is transient.
  */
 import {
-  type BarrierRequest,
   type ConsensusStatus,
   type FrameCodec,
   type MemberQuestion,
   type MemberReply,
   type Pull,
   type PullReply,
-  ReadBarrier,
   SenderRole,
   SpaceLevel,
   type TermReply,
@@ -99,7 +97,6 @@ export class Sequencer {
     batchesProposed: 0,
     proposalsRefused: 0,
     readIndexRequests: 0,
-    readIndexGroups: 0,
     pullsServed: 0,
     reconnects: 0,
     resignations: 0,
@@ -144,7 +141,6 @@ export class Sequencer {
   /** Id of the cluster that this member belongs to; known from `start` on. */
   #clusterId: string | undefined;
   readonly #reads: ReadRequests;
-  readonly #readBarrier: ReadBarrier<BarrierRequest & { readonly answer: ReadAnswer }>;
   readonly #ticker: Ticker;
   #ticks = 0;
   /** This node's role, its term and its leader, as last reported by the core. */
@@ -175,17 +171,6 @@ export class Sequencer {
       timers,
       longRoundTripMs: this.#config.longRoundTripMs,
       advance: () => this.#advance(),
-    });
-    this.#readBarrier = new ReadBarrier(clock, timers, (requests) => {
-      // The barrier holds back read-index requests so that several share one ReadIndex round, and
-      // then passes them to this callback.
-      //
-      // The reads will wait for their storage to apply the commit index, so make the broadcast send
-      // its buffered entries. Doing that when a request arrives would be too early: more entries
-      // may be committed while the request is held.
-      for (const { gateway } of requests) this.#broadcast?.onReadIndexRequest(gateway);
-      this.counters.readIndexGroups += 1;
-      this.#requestReads(requests.map(({ answer }) => answer));
     });
     const { leaseBoard } = options;
     this.#leaseKeeper =
@@ -299,7 +284,6 @@ export class Sequencer {
     this.#stopped = true;
     this.#leaseKeeper?.withdraw();
     this.#ticker.stop();
-    this.#readBarrier.flush();
     this.#reads.stop();
     this.#outgoing.flush();
     this.#broadcast?.flush();
@@ -492,7 +476,7 @@ export class Sequencer {
         timeout.cancel();
         resolve(reply.kind === 'granted');
       };
-      this.#requestReads([answer]);
+      this.#requestRead(answer);
     });
   }
 
@@ -817,7 +801,10 @@ export class Sequencer {
         if (this.#broadcast !== undefined) this.#outgoing.expedite(propose.route.home);
         this.#proposer.enqueue(propose, reply);
       },
-      onReadIndex: (gateway, isBusy, answer) => this.#readBarrier.add({ gateway, isBusy, answer }),
+      onReadIndex: (gateway, answer) => {
+        this.#broadcast?.onReadIndexRequest(gateway);
+        this.#requestRead(answer);
+      },
       onTermQuery: (gateway) => this.#answerTermQuery(gateway),
       onPull: (pull, { role, name }, reply) => {
         if (role === SenderRole.storage && pull.from === READERS_REPORT_INDEX) {
@@ -907,7 +894,6 @@ export class Sequencer {
   #answerTermQuery(gateway: string): Omit<TermReply, 'clusterTag'> {
     const unconfirmed = this.#raft.unconfirmedIndex;
     if (unconfirmed !== undefined) {
-      // The reads will wait for their storage to apply the index.
       this.#broadcast?.onReadIndexRequest(gateway);
       this.counters.readIndexRequests += 1;
     }
@@ -915,14 +901,12 @@ export class Sequencer {
   }
 
   /**
-   * Requests a read index from the core for each callback. Wakes this node even if it is a
-   * follower: a gateway that asks a follower may have had no answer from the leader.
+   * Requests a read index from the core. Wakes this node even if it is a follower: a gateway that
+   * asks a follower may have had no answer from the leader.
    */
-  #requestReads(answers: readonly ReadAnswer[]): void {
+  #requestRead(answer: ReadAnswer): void {
     this.#ticker.wake();
-    for (const answer of answers) {
-      if (this.#reads.add(this.#softState.leader, answer)) this.counters.readIndexRequests += 1;
-    }
+    if (this.#reads.add(this.#softState.leader, answer)) this.counters.readIndexRequests += 1;
     this.#reads.startRound();
   }
 

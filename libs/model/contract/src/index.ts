@@ -191,7 +191,6 @@ export {
 } from './query.ts';
 export type { QueryReply, QueryRequest } from './query.ts';
 export { LONG_ROUND_TRIP_MS, OPEN_ROUNDS_MAX, RoundPace } from './round-pace.ts';
-export { type BarrierRequest, READ_BARRIER_MS, ReadBarrier } from './read-barrier.ts';
 export {
   decodeReadIndexReply,
   decodeReadIndexRequest,

@@ -12,8 +12,8 @@ import { readOptionalNodeId } from './propose.ts';
 
 export interface ReadIndexRequest {
   /**
-   * True if the gateway serves many concurrent reads, and so will ask again soon. The leader uses
-   * this only to decide when to start a ReadIndex round.
+   * True if the gateway serves many concurrent reads, and so will ask again soon. Busy threads of a
+   * gateway share their requests, and a leader of the previous release shares its rounds.
    */
   readonly isBusy: boolean;
 }

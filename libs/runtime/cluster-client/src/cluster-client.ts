@@ -106,8 +106,8 @@ export interface ClusterClientOptions extends ClusterChoiceOptions {
    */
   readonly lease?: () => LogIndex | undefined;
   /**
-   * With this many reads in two consecutive ReadIndex rounds, the gateway tells the leader that it
-   * is busy (ADR 33). Default: `BUSY_READS_MIN`.
+   * With this many reads in two consecutive ReadIndex rounds, the gateway counts as busy
+   * (ADRs 41 and 56). Default: `BUSY_READS_MIN`.
    */
   readonly busyReadsMin?: number | undefined;
   /** The shortest round trip at which read rounds overlap. Default: `LONG_ROUND_TRIP_MS`. */

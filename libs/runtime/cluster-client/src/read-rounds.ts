@@ -41,8 +41,8 @@ export interface ReadRoundsOptions extends IndexRequestsOptions {
   /** Returns the commit index while a leader in this process has a valid lease. */
   readonly lease?: (() => LogIndex | undefined) | undefined;
   /**
-   * If two consecutive rounds together have at least this many reads, the gateway tells the leader
-   * that it is busy. The leader combines the requests of busy gateways (ADR 33).
+   * If two consecutive rounds together have at least this many reads, the gateway is busy. It
+   * then asks no storage early, and shares its requests with other busy threads (ADR 41).
    */
   readonly busyReadsMin?: number | undefined;
   readonly longRoundTripMs?: number | undefined;

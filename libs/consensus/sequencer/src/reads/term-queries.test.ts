@@ -10,7 +10,7 @@ import { nodeId, term } from '@kvstore/std';
 import { Group } from '../sequencer-group.test-support.ts';
 import { identity, subjects } from '../sequencer.test-support.ts';
 
-test('every member names its term, and the leader also its index and its voters, without a round', async () => {
+test('every member names its term, and the leader also its index and its voters', async () => {
   const group = new Group();
   await group.startAll();
   try {
@@ -31,7 +31,6 @@ test('every member names its term, and the leader also its index and its voters,
     expect(claim.unconfirmed?.index).toBeGreaterThanOrEqual(commitIndex);
     const follower = voters.find((each) => each !== leaderId)!;
     expect(await ask(follower)).toEqual({ ...common, unconfirmed: undefined });
-    expect(leader.counters.readIndexGroups).toBe(0);
   } finally {
     await group.stopAll();
   }

@@ -65,7 +65,7 @@ import type { SequencerOptions } from '../sequencer-options.ts';
 /** Receives decoded messages. Each `reply` callback is called once, synchronously or later. */
 export interface WireListener {
   onPropose(propose: Propose, reply: (reply: ProposeReply) => void): void;
-  onReadIndex(gateway: string, isBusy: boolean, reply: (reply: ReadIndexReply) => void): void;
+  onReadIndex(gateway: string, reply: (reply: ReadIndexReply) => void): void;
   onTermQuery(gateway: string): Omit<TermReply, 'clusterTag'>;
   onPull(pull: Pull, sender: Sender, reply: (reply: Omit<PullReply, 'clusterTag'>) => void): void;
   /** A beacon of the storage of `node`. */
@@ -268,7 +268,7 @@ export class Wire {
       decodeReadIndexRequest,
     );
     if (received === undefined) return;
-    listener.onReadIndex(received.frame.sender.name, received.body.isBusy, (reply) => {
+    listener.onReadIndex(received.frame.sender.name, (reply) => {
       message.respond(this.#signedFrame(FrameKind.readIndexReply, encodeReadIndexReply(reply)));
     });
   }

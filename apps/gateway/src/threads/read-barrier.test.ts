@@ -1,18 +1,21 @@
 import { VirtualTime } from '@kvstore/testing';
 import { BUSY_MS, HELD_MAX, READ_BARRIER_MS, ReadBarrier } from './read-barrier.ts';
 
-/** Each letter is a gateway, and a capital one is busy. The gateways in `known` have just had a round. */
+/** Each letter is a thread, and a capital one is busy. The threads in `known` have just had a round. */
 function barrierAfter(known: string) {
   const time = new VirtualTime();
   const groups: string[] = [];
   const barrier = new ReadBarrier(time, time, (group) => {
-    const names = group.map(({ gateway, isBusy }) => (isBusy ? gateway.toUpperCase() : gateway));
+    const names = group.map(({ thread, isBusy }) => {
+      const name = String.fromCharCode(thread);
+      return isBusy ? name.toUpperCase() : name;
+    });
     groups.push(names.join(''));
   });
-  const ask = (gateways: string): void => {
-    for (const name of gateways) {
-      const gateway = name.toLowerCase();
-      barrier.add({ gateway, isBusy: name !== gateway });
+  const ask = (threads: string): void => {
+    for (const name of threads) {
+      const small = name.toLowerCase();
+      barrier.add({ thread: small.charCodeAt(0), isBusy: name !== small });
     }
   };
   ask(known);
@@ -22,13 +25,13 @@ function barrierAfter(known: string) {
 }
 
 test.each([
-  ['gateways with few reads never wait', 'abcdefg', 'abc', ['a', 'b', 'c']],
-  ['no request waits beside two busy gateways', 'AB', 'AAcB', ['A', 'A', 'c', 'B']],
-  ['two of three busy gateways do not wait for the third', 'ABC', 'ABBA', ['AB', 'BA']],
-  ['five of seven busy gateways share a round', 'ABCDEFG', 'ABCDEFGABC', ['ABCDE', 'FGABC']],
-  ['other gateways join a round, and start none', 'ABC', 'xyAzB', ['xyAzB']],
-  ['a gateway that asks twice counts once', 'ABC', 'AAB', ['AAB']],
-  ['a gateway stays busy through a small round', 'ABC', 'ab', ['ab']],
+  ['threads with few reads never wait', 'abcdefg', 'abc', ['a', 'b', 'c']],
+  ['no request waits beside two busy threads', 'AB', 'AAcB', ['A', 'A', 'c', 'B']],
+  ['two of three busy threads do not wait for the third', 'ABC', 'ABBA', ['AB', 'BA']],
+  ['five of seven busy threads share a round', 'ABCDEFG', 'ABCDEFGABC', ['ABCDE', 'FGABC']],
+  ['other threads join a round, and start none', 'ABC', 'xyAzB', ['xyAzB']],
+  ['a thread that asks twice counts once', 'ABC', 'AAB', ['AAB']],
+  ['a thread stays busy through a small round', 'ABC', 'ab', ['ab']],
 ])('%s', (_, known, asking, expected) => {
   const { time, groups, ask } = barrierAfter(known);
   ask(asking);
@@ -37,18 +40,18 @@ test.each([
 });
 
 test.each([3, 5, 7, 26])(
-  '%i busy gateways that each ask 100 times take at most 170 rounds',
+  '%i busy threads that each ask 100 times take at most 170 rounds',
   (count) => {
-    const gateways = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ'.slice(0, count);
-    const { time, groups, ask } = barrierAfter(gateways);
-    ask(gateways.repeat(100));
+    const threads = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ'.slice(0, count);
+    const { time, groups, ask } = barrierAfter(threads);
+    ask(threads.repeat(100));
     time.goTo(READ_BARRIER_MS);
     expect(groups.length).toBeLessThanOrEqual(170);
-    expect(groups.join('')).toBe(gateways.repeat(100));
+    expect(groups.join('')).toBe(threads.repeat(100));
   },
 );
 
-test('requests wait for absent gateways until a period after the previous group', () => {
+test('requests wait for absent threads until a period after the previous group', () => {
   const { time, groups, ask } = barrierAfter('ABCDE');
   ask('A');
   time.goTo(READ_BARRIER_MS - 1);
@@ -65,7 +68,7 @@ test('a request that follows a pause does not wait', () => {
   expect(groups).toEqual(['A']);
 });
 
-test('gateways that are no longer busy are not awaited', () => {
+test('threads that are no longer busy are not awaited', () => {
   const { time, groups, ask } = barrierAfter('ABC');
   time.goTo(BUSY_MS);
   ask('AA');
