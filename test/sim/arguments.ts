@@ -16,7 +16,9 @@ export const USAGE = `usage: npm run sim -- [options]
   --comparisons    let storages compare their data in every seed
   --short-history  let storages drop history in every seed
   --own-storages   let followers feed the storages of their nodes in every seed
-  --busy-gateways  let four busy gateways share read rounds in every seed
+  --busy-gateways  let the read rounds of four busy gateways overlap in every seed
+  --held-level     keep the feature level of the previous release in every seed
+  --old-member     let a member of the cluster before a recovery answer in every seed
   --lease-reads    read by the leases of leaders in every seed
   --slow-clock     so too, with clocks that leases do not allow for: reads may be stale
   --mutant ID      run with one seeded bug, until an invariant catches it
@@ -67,6 +69,8 @@ export function parseArguments(args: readonly string[]): SimArguments {
       ...(values['short-history'] === true && { shortHistory: true }),
       ...(values['own-storages'] === true && { ownStorages: true }),
       ...(values['busy-gateways'] === true && { busyGateways: true }),
+      ...(values['held-level'] === true && { heldLevel: true }),
+      ...(values['old-member'] === true && { oldMember: true }),
       ...(values['lease-reads'] === true && { leaseReads: true }),
       ...(values['slow-clock'] === true && { slowClock: true }),
     },
@@ -89,6 +93,8 @@ export function commandOf(seed: number, reduction: Reduction, mutant: string | u
     shortHistory === true ? '--short-history' : '',
     ownStorages === true ? '--own-storages' : '',
     busyGateways === true ? '--busy-gateways' : '',
+    reduction.heldLevel === true ? '--held-level' : '',
+    reduction.oldMember === true ? '--old-member' : '',
     leaseReads === true ? '--lease-reads' : '',
     slowClock === true ? '--slow-clock' : '',
     mutant === undefined ? '' : `--mutant ${mutant}`,
@@ -122,6 +128,8 @@ function parse(args: readonly string[]) {
         'short-history': flag,
         'own-storages': flag,
         'busy-gateways': flag,
+        'held-level': flag,
+        'old-member': flag,
         'lease-reads': flag,
         'slow-clock': flag,
       },

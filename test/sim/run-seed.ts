@@ -147,7 +147,10 @@ class SeedRun {
   #knowLevel(): void {
     const { gateways } = this.#cluster;
     const isKnown = (): boolean =>
-      gateways.every(({ client }) => client?.featureLevel === FEATURE_LEVEL);
+      gateways.every(
+        ({ client }) =>
+          client?.featureLevel === (this.#options.heldLevel ? LEVEL_FLOOR : FEATURE_LEVEL),
+      );
     this.#within('L2', CONVERGED_WITHIN_MS, isKnown, 'gateways wait for the feature level');
   }
 

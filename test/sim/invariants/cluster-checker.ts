@@ -2,11 +2,11 @@
  * Checks the invariants of a whole simulated cluster. It observes the processes as their witness,
  * taps the network, and inspects each consensus after every one of its events.
  */
-import { decodeReadIndexRequest, FrameKind } from '@kvstore/contract';
+import { FrameKind } from '@kvstore/contract';
 import type { LsmStore } from '@kvstore/lsm';
 import { configurationOf, type Entry } from '@kvstore/raft';
 import { LogError, type Sequencer } from '@kvstore/sequencer';
-import { decodeUtf8, DiskError, type LogPosition, type NodeId, term } from '@kvstore/std';
+import { DiskError, type LogPosition, type NodeId, term } from '@kvstore/std';
 import { decodeMessage } from '../../../libs/consensus/sequencer/src/wire/raft-codec.ts';
 import { type FaultAtlas, FaultClass } from '../world/faults/fault-atlas.ts';
 import type { Scheduler } from '../world/scheduler.ts';
@@ -18,16 +18,16 @@ import type { StoreWitness } from '../world/watched-stores.ts';
 import type { ClusterWitness } from '../world/witness.ts';
 import { CommitInvariants } from './commit-invariants.ts';
 import { ElectionInvariants } from './election-invariants.ts';
-import { type PeekedFrame, peekFrame } from './frame-bytes.ts';
+import { peekFrame } from './frame-bytes.ts';
 import { Ghost, NodeLog } from './ghost.ts';
 import { LeaseInvariants } from './lease-invariants.ts';
 import { InvariantViolation, type Ledger } from './ledger.ts';
 import { LogInvariants } from './log-invariants.ts';
 import { MembershipInvariants } from './membership-invariants.ts';
 import { PriorityInvariants } from './priority-invariants.ts';
+import { ReadInvariants } from './read-invariants.ts';
 import { ReadableHistory } from './readable-history.ts';
 import { ServiceInvariants } from './service-invariants.ts';
-import { SharingInvariants } from './sharing-invariants.ts';
 import { StorageInvariants } from './storage-invariants.ts';
 
 export interface Teller {
@@ -53,7 +53,7 @@ export class ClusterChecker implements ClusterWitness, NetworkTap {
   readonly #elections: ElectionInvariants;
   readonly #commits: CommitInvariants;
   readonly #services: ServiceInvariants;
-  readonly #sharing: SharingInvariants;
+  readonly #reads: ReadInvariants;
   readonly #leases: LeaseInvariants;
   readonly #priorities: PriorityInvariants;
   #cluster: SimCluster | undefined;
@@ -85,7 +85,7 @@ export class ClusterChecker implements ClusterWitness, NetworkTap {
     const { clockRates, leaseReads, slowClock } = options;
     const clocksAgree = !slowClock && (leaseReads || !clockRates);
     this.#leases = new LeaseInvariants(this.ghost, ledger, clocksAgree);
-    this.#sharing = new SharingInvariants(ledger);
+    this.#reads = new ReadInvariants(this.ghost, ledger, atlas);
     this.#services = new ServiceInvariants(this.ghost, ledger, atlas, {
       members: this.#members,
       leases: this.#leases,
@@ -178,6 +178,10 @@ export class ClusterChecker implements ClusterWitness, NetworkTap {
     this.#leases.read(node, index);
   }
 
+  linearizableGet(gateway: SimProcess): () => void {
+    return this.#reads.arrives(gateway);
+  }
+
   died(process: SimProcess): void {
     if (process.role === 'consensus' && this.isAtRest(process.machine as NodeId)) {
       this.#atlas.count(FaultClass.leaderLostAtRest);
@@ -258,23 +262,20 @@ export class ClusterChecker implements ClusterWitness, NetworkTap {
     }
     // Inspect the sender now, because an event may serve the entries that it has just committed.
     this.#look(from, false);
+    this.#reads.sent(from, frame, exchange);
     this.#services.sent(from, frame, exchange, this.#commitIndexOf(from));
   }
 
+  answered(exchange: string, payload: Uint8Array): void {
+    this.#reads.answered(exchange, peekFrame(payload));
+  }
+
   delivered(to: SimProcess, payload: Uint8Array): void {
-    if (payload[1] === FrameKind.readIndex) this.#readIndexArrives(to, peekFrame(payload));
     if (payload[1] !== FrameKind.raft) return;
     const { message } = decodeMessage(peekFrame(payload).body);
     this.#elections.delivered(message);
     const isAnswer = message.kind === 'append-response' || message.kind === 'heartbeat-response';
     if (isAnswer) this.#commits.heard(to.machine as NodeId, message.from, this.#scheduler.nowMs);
-  }
-
-  #readIndexArrives(to: SimProcess, { sender, body }: PeekedFrame): void {
-    const sequencer = this.#cluster?.nodes.find(({ consensus }) => consensus === to)?.sequencer;
-    if (sequencer === undefined) return;
-    const request = { ...decodeReadIndexRequest(body), gateway: decodeUtf8(sender) };
-    this.#sharing.arrives(to, request, sequencer.counters.readIndexGroups);
   }
 
   #commitIndexOf(process: SimProcess): number {

@@ -53,7 +53,7 @@ export const INVARIANTS = {
   S13: 'a storage has every version and change from its watermark on, also after a crash',
   S14: 'a read of the past shows what was committed then, or is told that it is too late',
   S15: 'a lease lets read all that was acknowledged, and that its leader has told of',
-  S16: 'a read round for busy gateways starts when most have asked, or the barrier’s time is up',
+  S17: 'a linearizable get rests on a quorum that answered after it arrived, and on a storage that had applied the index',
   L1: 'when all faults are over there is a leader in time, and it stays',
   L2: 'when all faults are over every request is answered in time',
   L3: 'when all faults are over all storages reach the commit index, with equal state',

@@ -12,6 +12,7 @@ import {
   FrameKind,
   type LogEntry,
   RefusalReason,
+  TERM_REPLY,
 } from '@kvstore/contract';
 import type { NodeId } from '@kvstore/std';
 import { type FaultAtlas, FaultClass } from '../world/faults/fault-atlas.ts';
@@ -73,6 +74,9 @@ export class ServiceInvariants {
       case FrameKind.readIndexReply:
         this.#granted(from, body, exchange as string);
         return;
+      case FrameKind.termReply:
+        this.#claimed(from, body);
+        return;
       default:
     }
   }
@@ -115,6 +119,16 @@ export class ServiceInvariants {
       return `${from.machine} acknowledges entry ${reply.index}, which is not committed`;
     });
     this.#ghost.acknowledgedIndex = Math.max(this.#ghost.acknowledgedIndex, reply.index);
+  }
+
+  #claimed(from: SimProcess, body: Uint8Array): void {
+    const { term, unconfirmed } = TERM_REPLY.decode(body);
+    if (unconfirmed === undefined) return;
+    const { index } = unconfirmed;
+    this.#leases.tells(from.machine as NodeId, index);
+    this.#ledger.expect('I19', this.#ghost.committed[index - 1]?.term === term, () => {
+      return `${from.machine} names the read index ${index}, which is no committed entry of its term ${term}`;
+    });
   }
 
   #granted(from: SimProcess, body: Uint8Array, exchange: string): void {

@@ -6,6 +6,7 @@ import type { Mutant } from './mutant.ts';
 import { CONTROLS, RAFT_MUTANTS } from './raft-mutants.ts';
 import { ROUND_MUTANTS } from './round-mutants.ts';
 import { SERVICE_MUTANTS } from './service-mutants.ts';
+import { TERM_QUERY_MUTANTS } from './term-query-mutants.ts';
 
 export { CONTROLS };
 export const MUTANTS: readonly Mutant[] = [
@@ -15,6 +16,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...SERVICE_MUTANTS,
   ...LEASE_MUTANTS,
   ...ROUND_MUTANTS,
+  ...TERM_QUERY_MUTANTS,
 ];
 
 export const NOT_YET: Readonly<Record<string, string>> = {

@@ -144,7 +144,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     id: 'M13',
     title: 'a read is served without a quorum round',
-    options: ['--only', 'depose,partition'],
+    options: ['--held-level', '--only', 'depose,partition'],
     edits: [
       inRaft(
         'read-index/read-rounds',
@@ -156,6 +156,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     id: 'M14',
     title: 'a read is served before an entry of the own term is committed',
+    options: ['--held-level'],
     edits: [
       inRaft(
         'leader',
@@ -167,7 +168,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     id: 'M15',
     title: 'answers to an earlier round confirm the current one',
-    options: ['--only', 'depose,delay,pause'],
+    options: ['--held-level', '--only', 'depose,delay,pause'],
     edits: [
       inRaft(
         'read-index/read-rounds',

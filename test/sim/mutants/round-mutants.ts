@@ -33,24 +33,12 @@ export const ROUND_MUTANTS: readonly Mutant[] = [
   {
     id: 'B98',
     title: 'answers to one round confirm the later rounds that overlap it',
-    options: ['--busy-gateways', '--only', 'depose,delay,pause'],
+    options: ['--busy-gateways', '--held-level', '--only', 'depose,delay,pause'],
     edits: [
       {
         file: 'libs/consensus/raft/src/read-index/read-rounds.ts',
         find: 'if (confirmed < round.heartbeatRound) break;',
         replace: 'if (grants.length === 0 && confirmed < round.heartbeatRound) break;',
-      },
-    ],
-  },
-  {
-    id: 'B99',
-    title: 'overlapping requests of one gateway count as those of several',
-    options: ['--busy-gateways'],
-    edits: [
-      {
-        file: 'libs/model/contract/src/read-barrier.ts',
-        find: 'return this.#arrivedGateways.size >=',
-        replace: 'return this.#heldRequests.length >=',
       },
     ],
   },

@@ -12,6 +12,7 @@ import type { MemoryDisk, UnsyncedFate } from '@kvstore/testing';
 import { startConsensus } from './consensus-process.ts';
 import { Dice } from './dice.ts';
 import { type FaultAtlas, FaultClass } from './faults/fault-atlas.ts';
+import { startOldMember } from './faults/old-member.ts';
 import { startGateway } from './gateway-process.ts';
 import type { Scheduler } from './scheduler.ts';
 import { SimDisk } from './sim-disk.ts';
@@ -170,6 +171,10 @@ export class SimCluster {
     }
     for (const gateway of this.gateways) this.startGateway(gateway);
     for (const { gateway } of this.nodes) if (gateway !== undefined) this.startGateway(gateway);
+    if (this.#options.oldMember) {
+      const { lanes } = this.#spawn('consensus', 'old');
+      startOldMember(this.#dice.pick(this.founders), lanes, this.#atlas);
+    }
   }
 
   clockOf(machine: string): MachineClock {
@@ -288,6 +293,8 @@ export class SimCluster {
       home: beside?.id ?? this.#dice.pick(this.nodeIds),
       seed: this.#dice.below(2 ** 32),
       isBusy: this.#options.busyGateways,
+      holdsLevel: this.#options.heldLevel,
+      onLinearizableGet: () => this.#witness.linearizableGet(process),
       lease: beside && (() => this.#readLease(beside)),
       onFatal: (error) => this.#stopped(process, error),
     });

@@ -58,6 +58,8 @@ export interface NetworkTap {
    */
   sent(from: SimProcess, payload: Uint8Array, exchange: string | undefined): void;
   delivered(to: SimProcess, payload: Uint8Array): void;
+  /** Called when the first answer to a request has arrived. */
+  answered(exchange: string, payload: Uint8Array): void;
 }
 
 /**
@@ -79,7 +81,11 @@ export class SimNetwork {
   readonly #blocked = new Map<string, number>();
   readonly #clogged = new Map<string, number>();
   readonly values = new SentValues();
-  tap: NetworkTap = { sent: () => undefined, delivered: () => undefined };
+  tap: NetworkTap = {
+    sent: () => undefined,
+    delivered: () => undefined,
+    answered: () => undefined,
+  };
   faults: NetworkFaults = CALM;
   /** When the last late copy has arrived. */
   lateUntilUs = 0;
@@ -432,7 +438,7 @@ export class Connection implements Bus {
     this.#network.carry(this, to.process, to.process, 'inbox', true, () => {
       const pending = to.#take(request);
       if (pending === undefined) return;
-      this.#network.tap.delivered(to.process, copy);
+      this.#network.tap.answered(to.exchange(request), copy);
       pending.resolve(this.#network.values.arriving(copy, to.process));
     });
   }

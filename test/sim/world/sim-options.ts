@@ -59,6 +59,10 @@ export interface Reduction {
   readonly ownStorages?: boolean;
   /** Gateways are busy, whatever the seed says. */
   readonly busyGateways?: boolean;
+  /** The feature level is held, whatever the seed says. */
+  readonly heldLevel?: boolean;
+  /** A member of an earlier cluster answers, whatever the seed says. */
+  readonly oldMember?: boolean;
   /** Nodes have gateways that read by their leases, whatever the seed says. */
   readonly leaseReads?: boolean;
   /**
@@ -101,11 +105,12 @@ export interface SimOptions {
   /** Nodes that run and may be admitted. */
   readonly spares: number;
   readonly gateways: number;
-  /**
-   * Gateways say that they are busy, so that a leader holds the reads of three or more. Read rounds
-   * overlap, however short the round trip is.
-   */
+  /** Gateways count as busy, and read rounds overlap, however short the round trip is. */
   readonly busyGateways: boolean;
+  /** The feature level stays that of the previous release, so only the leader confirms reads. */
+  readonly heldLevel: boolean;
+  /** A member of the cluster from which this one was recovered still answers. */
+  readonly oldMember: boolean;
   readonly safetyMs: number;
   /** Clients stop this long before the faults do, so that no later write can mask the last loss. */
   readonly quietMs: number;
@@ -168,11 +173,14 @@ const OWN_STORAGES_EVERY = 16;
 /** Only some seeds have gateways on the nodes, because they change the order of events. */
 const LEASE_READS_EVERY = 32;
 const LEASE_READS_AT = 3;
-/** A leader holds reads only if several gateways ask within milliseconds, which takes many more reads than other seeds have. */
+/** Rounds overlap only if reads arrive within milliseconds, which takes many more than other seeds have. */
 const BUSY_EVERY = 16;
 const BUSY_AT = 10;
 const BUSY_GATEWAYS = 4;
 const BUSY_WORKLOAD = { readers: 6, thinkUsMean: 15_000 };
+/** These periods are odd, so that their seeds meet all the other kinds. */
+const HELD_LEVEL_EVERY = 5;
+const OLD_MEMBER_EVERY = 7;
 /** Setting a clock back by the length of a suspension would hide that suspension from the lease. */
 const NOT_WITH_LEASE_READS: readonly FaultFamily[] = ['clock-jump'];
 const ONLY_WITH_LEASE_READS: readonly FaultFamily[] = ['suspend'];
@@ -230,6 +238,8 @@ export function optionsOf(seed: number, reduction: Reduction = NO_REDUCTION): Si
     spares: has('members') ? spares : 0,
     gateways: Math.max(dice.pick([1, 2, 2, 3]), busyGateways ? BUSY_GATEWAYS : 0),
     busyGateways,
+    heldLevel: reduction.heldLevel === true || seed % HELD_LEVEL_EVERY === 0,
+    oldMember: reduction.oldMember === true || seed % OLD_MEMBER_EVERY === 0,
     safetyMs: Math.min(safetyMs, safetyMsMax),
     quietMs: dice.pick([0, 200, 800]),
     segmentBytes: dice.pick([96, 128, 160, 256]) * 1024,

@@ -28,6 +28,8 @@ export interface ClusterWitness {
   notice(node: NodeId, kind: string): void;
   /** The node's gateway reads at this index under the node's lease. */
   leaseRead(node: NodeId, index: number): void;
+  /** A linearizable get has arrived. The result is called once it has been served. */
+  linearizableGet(gateway: SimProcess): () => void;
   /** A process stopped by itself. */
   stopped(process: SimProcess, error: unknown): void;
   died(process: SimProcess): void;

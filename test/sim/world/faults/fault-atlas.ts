@@ -60,6 +60,8 @@ export const FaultClass = {
   revisionsSkipped: 'revisions skipped by an empty store',
   machineSuspended: 'machine of a node suspended',
   leaseRead: 'read by the lease of a leader',
+  leaderConfirmedByGateway: 'leader confirmed by a gateway',
+  oldMemberAnswered: 'answer of a member of the cluster before a recovery',
 } as const;
 export type FaultClass = (typeof FaultClass)[keyof typeof FaultClass];
 
