@@ -24,7 +24,6 @@ import { millisecondsOf, wholeSeconds } from '../model/duration.ts';
 import { Entry, type JsonEntry } from '../model/entry.ts';
 import { errorFromProblem, KvError, type Problem } from '../model/errors.ts';
 import {
-  type CallOptions,
   callOptionsOf,
   conditionsOf,
   type DeleteOptions,
@@ -59,8 +58,12 @@ export interface WriteItem extends KeyItem {
    */
   readonly idempotency?: { readonly idempotency_key?: string };
   /** It is a part of the scope, so all items of a batch have the same one. */
-  readonly message?: string;
-  readonly operation: TransactionOperation;
+  readonly message?: string | undefined;
+  /**
+   * Builds the write for a transaction. A large value that is sent alone is never converted to text.
+   * Why a function: V8 creates an object literal with a getter slowly.
+   */
+  readonly buildOperation: () => TransactionOperation;
   /** The write to send instead if a schema of the store refuses this one. */
   readonly jsonFallback?: (() => WriteItem) | undefined;
 }
@@ -79,12 +82,14 @@ export const WRITE_BATCH_KIND: BatchKind<WriteItem> = {
   itemsMax: 512,
   bytesMax: 340 * KIB,
   // An estimate: a UTF-16 code unit takes up to three bytes in UTF-8.
-  estimateBytes: ({ key, operation: { value = '', tags = {} } }) =>
-    FIELDS_BYTES + 3 * (key.length + value.length) + TAG_BYTES * Object.keys(tags).length,
+  estimateBytes: ({ key, buildOperation }) => {
+    const { value = '', tags = {} } = buildOperation();
+    return FIELDS_BYTES + 3 * (key.length + value.length) + TAG_BYTES * Object.keys(tags).length;
+  },
   buildRequest: (items) =>
     buildHttpCall('Transaction', {
       namespace: items[0]?.namespace ?? '',
-      operations: items.map(({ operation }) => operation),
+      operations: items.map(({ buildOperation }) => buildOperation()),
       ...items[0]?.idempotency,
       ...messageField(items[0] ?? {}),
     }),
@@ -197,8 +202,13 @@ export function buildPutItem(
     isDotSegment(target.key) && isTtlBatchable && bytesOf(encoded).length <= SMALL_VALUE_BYTES_MAX;
   const isPlainString = encoded.text === value && options.contentType === undefined;
   const mayResendAsJson = strings === 'text-or-json' && isPlainString;
+  // Why no spread of `baseWriteOf`: V8 is slow to add members to a copy, and puts are frequent.
   return {
-    ...baseWriteOf(target, options),
+    namespace: target.namespace,
+    key: target.key,
+    scope: writeScopeOf(target, options),
+    message: options.message,
+    options: callOptionsOf(options),
     needsOwnRequest: needsOwnRequest(options) || isTooLargeToShareBatch || !isTtlBatchable,
     // A string can take up to three bytes for each UTF-16 code unit.
     isLarge: binaryLength > SMALL_VALUE_BYTES_MAX || codeUnits > SMALL_VALUE_BYTES_MAX / 3,
@@ -206,17 +216,13 @@ export function buildPutItem(
     jsonFallback: mayResendAsJson
       ? () => buildPutItem(target, value, { ...options, contentType: JSON_TYPE })
       : undefined,
-    // Built lazily, because a large value that is sent alone is never converted to text.
-    get operation() {
-      const valueFields = jsonBytesOf(encoded);
-      return {
-        type: 'put',
-        key: target.key,
-        ...valueFields,
-        ...fields,
-        ...transactionConditions(conditions),
-      } as const;
-    },
+    buildOperation: () => ({
+      type: 'put',
+      key: target.key,
+      ...jsonBytesOf(encoded),
+      ...fields,
+      ...transactionConditions(conditions),
+    }),
     singleKeyCall: prefersBatchOfOne
       ? undefined
       : {
@@ -253,7 +259,11 @@ export function buildDeleteItem(target: NamespacedKey, options: DeleteOptions): 
     needsOwnRequest: needsOwnRequest(options),
     freesSpace: true,
     idempotency,
-    operation: { type: 'delete', key: target.key, ...transactionConditions(conditions) },
+    buildOperation: () => ({
+      type: 'delete',
+      key: target.key,
+      ...transactionConditions(conditions),
+    }),
     // With `strict`, deleting a missing key fails with KEY_NOT_FOUND. So a success means that the
     // key existed.
     singleKeyCall: isDotSegment(target.key)
@@ -287,7 +297,11 @@ export function buildIncrementItem(
     by,
     ...(ttl !== 'keep' && { ttl_seconds: wholeSeconds(ttl) }),
   } as const;
-  return { ...baseWriteOf(target, options), operation, singleKeyCall: undefined };
+  return {
+    ...baseWriteOf(target, options),
+    buildOperation: () => operation,
+    singleKeyCall: undefined,
+  };
 }
 
 /** Builds the item for a read. A read at a given `revision` or `time` always uses the single-key request. */
@@ -298,8 +312,10 @@ export function buildGetItem(target: NamespacedKey, options: ReadOptions): GetIt
   const { consistency = '', min_revision: minRevision = '' } = read;
   const readsPast = read.revision !== undefined || read.time !== undefined;
   return {
-    ...baseItemOf(target, options),
+    namespace: target.namespace,
+    key: target.key,
     scope: `${target.namespace} ${consistency} ${minRevision}`,
+    options: callOptionsOf(options),
     needsOwnRequest: readsPast,
     requestFields: read,
     singleKeyCall:
@@ -332,20 +348,19 @@ function idempotencyField({ idempotencyKey }: WriteOptions) {
   return idempotencyKey === undefined ? {} : { idempotency_key: idempotencyKey };
 }
 
-function baseItemOf(target: NamespacedKey, options: CallOptions) {
+function baseWriteOf(target: NamespacedKey, options: MessageOptions) {
   return {
     ...target,
-    scope: target.namespace,
+    scope: writeScopeOf(target, options),
+    message: options.message,
     needsOwnRequest: false,
     options: callOptionsOf(options),
   };
 }
 
 /** A revision has one message, so writes with different ones never share a transaction. */
-function baseWriteOf(target: NamespacedKey, options: MessageOptions) {
-  const item = baseItemOf(target, options);
-  const { message } = options;
-  return message ? { ...item, message, scope: JSON.stringify([item.scope, message]) } : item;
+function writeScopeOf({ namespace }: NamespacedKey, { message }: MessageOptions): string {
+  return message ? JSON.stringify([namespace, message]) : namespace;
 }
 
 /** Converts the conditions to the form that a transaction uses. */

@@ -68,7 +68,7 @@ export class SequencedWrite implements MergeableWrite {
   ): Promise<readonly unknown[]> {
     if (writes.length === 1) return [await this.#pipeline.write(this.#item, credentials)];
     const entries = writes.map((write) => {
-      const { type, ...fields } = write.#item.operation;
+      const { type, ...fields } = write.#item.buildOperation();
       return type === 'delete' ? { key: this.key, delete: true } : fields;
     });
     const call = buildHttpCall('BatchPut', {

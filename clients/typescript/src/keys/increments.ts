@@ -10,7 +10,8 @@ export function mergeableIncrement(
   pipeline: Pipeline,
   item: WriteItem,
 ): MergeableWrite | undefined {
-  const { by = 0, ttl_seconds: ttlSeconds } = item.operation;
+  const operation = item.buildOperation();
+  const { by = 0, ttl_seconds: ttlSeconds } = operation;
   if (Math.abs(by) > AMOUNT_MAX) return undefined;
   return {
     namespace: item.namespace,
@@ -22,7 +23,7 @@ export function mergeableIncrement(
     amount: by,
     async send(writes, credentials, options) {
       const total = writes.reduce((sum, { amount = 0 }) => sum + amount, 0);
-      const merged = { ...item, options, operation: { ...item.operation, by: total } };
+      const merged = { ...item, options, buildOperation: () => ({ ...operation, by: total }) };
       let sum = ((await pipeline.write(merged, credentials)) as number) - total;
       return writes.map(({ amount = 0 }) => (sum += amount));
     },

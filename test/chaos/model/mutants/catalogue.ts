@@ -47,8 +47,8 @@ export const MUTANTS: readonly ProductMutant[] = [
     edits: [
       {
         file: `${CLIENT}/calls/single-keys.ts`,
-        find: ', scope: JSON.stringify([item.scope, message])',
-        replace: '',
+        find: 'message ? JSON.stringify([namespace, message]) : namespace',
+        replace: 'namespace',
       },
     ],
   },
