@@ -212,7 +212,6 @@ export class Connection {
       closing: [this.closing].concat(borrower?.closing.signal ?? []),
       timeoutMs: transport.timeoutMs,
       tracing: transport.tracing,
-      unfinishedWrites: () => order.unfinishedWrites(kv.namespaceName),
       track: (call) => order.track(call()),
     };
   }

@@ -1,13 +1,15 @@
 /** What many calls at once share, and what ends a call whose function hangs. */
 import { getEventListeners } from 'node:events';
 import { CallOrder } from '../src/calls/call-order.ts';
+import { unfinishedWrites } from '../src/calls/unfinished-writes.ts';
 import type { Transport } from '../src/http/transport.ts';
 import { KvClient } from '../src/index.ts';
 import { sleep } from '../src/runtime/timer.ts';
 import { ScriptedStore } from './scripted-store.ts';
 
 const namespace = 'default';
-const newOrder = () => new CallOrder({} as Transport);
+const transport = {} as Transport;
+const newOrder = () => new CallOrder(transport);
 
 test('a transaction learns exactly the writes that were unfinished when it was called', () => {
   const order = newOrder();
@@ -21,7 +23,7 @@ test('a transaction learns exactly the writes that were unfinished when it was c
     unfinished.push({ key, leave: order.enqueue({ namespace, isWrite: true, ...claim }).leave });
     while (unfinished.length > step % 23) unfinished.shift()?.leave();
     const expected = keys.filter((each) => unfinished.some((write) => write.key === each));
-    moments.push({ expected, writes: order.unfinishedWrites(namespace) });
+    moments.push({ expected, writes: unfinishedWrites({ order, transport }, namespace) });
   }
   for (const { expected, writes } of moments)
     expect(keys.filter((key) => writes.includes(key))).toEqual(expected);

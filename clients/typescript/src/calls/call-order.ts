@@ -23,7 +23,7 @@ import { clearTimeout, setTimeout } from '../runtime/clock.ts';
 import { deferred } from '../runtime/deferred.ts';
 import { PendingCalls } from '../runtime/pending-calls.ts';
 import { rethrow } from '../runtime/rethrow.ts';
-import { RecentWrites } from './recent-writes.ts';
+import type { RecentWrites } from './recent-writes.ts';
 import { awaitUserFunction } from './user-function.ts';
 
 /** The keys that a call reads or writes. */
@@ -47,12 +47,6 @@ export interface QueuePosition {
   holdDuring<Result>(pending: Result | PromiseLike<Result>): Promise<Result>;
   /** Runs `job` at once if the position is still held. Otherwise `job` goes to the back of the queue. */
   runStep<Result>(job: () => Promise<Result>): Promise<Result>;
-}
-
-/** The writes that were unfinished at one moment. */
-export interface UnfinishedWrites {
-  includes(key: string): boolean;
-  finished(options: CallOptions): Promise<unknown>;
 }
 
 const HOLD_MS = 1_000;
@@ -81,7 +75,7 @@ interface Queue {
  * The unfinished calls of one namespace: a queue for each key, and the range writes with their
  * intervals.
  */
-interface NamespaceQueues {
+export interface NamespaceQueues {
   readonly keys: Map<string, Queue>;
   readonly ranges: Map<Completion, Interval>;
   /** Set only while transactions ask for the unfinished writes. */
@@ -183,15 +177,9 @@ export class CallOrder {
     await this.#multiStepCalls.settled(this.#transport.timeoutMs);
   }
 
-  /** For a call that learns its keys only while it runs, and so cannot queue for them. */
-  unfinishedWrites(namespace: string): UnfinishedWrites {
-    const pending = this.#pendingByNamespace.get(namespace);
-    const recent = pending ? (pending.recent ??= recentWritesOf(pending)) : new RecentWrites();
-    const moment = recent.takeMoment();
-    return {
-      includes: (key) => moment.includes(key),
-      finished: (options) => this.#transport.withTimeout(moment.finished, options),
-    };
+  /** For `unfinished-writes.ts`. Undefined if the namespace has no unfinished calls. */
+  queuesOf(namespace: string): NamespaceQueues | undefined {
+    return this.#pendingByNamespace.get(namespace);
   }
 
   isBeingWritten(namespace: string, key: string): boolean {
@@ -293,13 +281,6 @@ function addRangeWrite(
   if (replacesAll) ranges.clear();
   ranges.set(completion, covered);
   recent?.beginRange(own, completion);
-}
-
-function recentWritesOf({ keys, ranges }: NamespaceQueues): RecentWrites {
-  const recent = new RecentWrites();
-  for (const [key, { lastWrite }] of keys) if (lastWrite) recent.beginKey(key, lastWrite);
-  for (const [completion, interval] of ranges) recent.beginRange(interval, completion);
-  return recent;
 }
 
 function hullOf(one: Interval, other: Interval): Interval {

@@ -1,6 +1,5 @@
 /** What transactions, elections, scheduled jobs and queues need of their client. */
 import type { CallContext } from '../calls/call-context.ts';
-import type { UnfinishedWrites } from '../calls/call-order.ts';
 import type { Call } from '../http/operation-call.ts';
 import type { Tracing } from '../http/tracing.ts';
 import type { Atomic } from '../keys/atomic.ts';
@@ -39,7 +38,6 @@ export interface Host {
   /** The client's default timeout. */
   readonly timeoutMs: number;
   readonly tracing: Tracing;
-  readonly unfinishedWrites: () => UnfinishedWrites;
   /** Makes `close` wait for a call of several requests. */
   readonly track: <Result>(call: () => Promise<Result>) => Promise<Result>;
 }

@@ -5,7 +5,7 @@
  * A state is a revision and a log time. A read at a revision also finds keys that had expired but
  * were not yet removed, so their expiry is compared with the log time here.
  */
-import type { UnfinishedWrites } from '../calls/call-order.ts';
+import type { UnfinishedWrites } from '../calls/unfinished-writes.ts';
 import { entryOrError, type JsonResult } from '../calls/single-keys.ts';
 import type { ReplyOf } from '../http/operation-call.ts';
 import type { Check } from '../keys/atomic.ts';

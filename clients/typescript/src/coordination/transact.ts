@@ -7,7 +7,7 @@
  * Invariant: the function runs again only if the store has said that nothing was changed, or if no
  * commit was sent.
  */
-import type { UnfinishedWrites } from '../calls/call-order.ts';
+import { type UnfinishedWrites, unfinishedWrites } from '../calls/unfinished-writes.ts';
 import { awaitUserFunction } from '../calls/user-function.ts';
 import { needsString } from '../keys/text-counters.ts';
 import { checkFunction, checkOptions } from '../model/checks.ts';
@@ -74,7 +74,7 @@ class TransactCall<Result> {
     this.#turns = new KeyTurns(host.context);
     const { timeout } = options;
     this.#deadlineMs = nowMs() + (timeout === undefined ? host.timeoutMs : millisecondsOf(timeout));
-    this.#earlierWrites = host.unfinishedWrites();
+    this.#earlierWrites = unfinishedWrites(host.context.pipeline, host.context.namespace);
   }
 
   async run(): Promise<Result> {
