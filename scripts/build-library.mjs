@@ -25,7 +25,10 @@ execFileSync(process.execPath, [tsc, ...project], { stdio: ['ignore', 2, 2] });
 const manifest = {
   type: 'commonjs',
   sideEffects: false,
-  browser: { './src/http/dispatcher/dispatcher-wire.js': './src/http/dispatcher/no-dispatcher.js' },
+  browser: {
+    './src/http/dispatcher/dispatcher-wire.js': './src/http/dispatcher/no-dispatcher.js',
+    './src/http/system-errors/diagnosis.js': './src/http/system-errors/no-diagnosis.js',
+  },
 };
 writeFileSync(join(out, 'package.json'), `${JSON.stringify(manifest, undefined, 2)}\n`);
 await compile(globSync('{src,testing}/**/*.ts', { cwd: client }), {

@@ -231,7 +231,7 @@ for (const [title, node] of RUNTIMES) {
   });
 }
 
-test("a page's bundle has no code for the dispatcher", async () => {
+test("a page's bundle has no code for the dispatcher, or for the errors of Node.js", async () => {
   const bundle = async (conditions: string[]) => {
     const options = { stdin: ENTRY, bundle: true, write: false, conditions } as const;
     return (await build({ ...options, platform: 'browser' })).outputFiles[0]?.text;
@@ -239,5 +239,6 @@ test("a page's bundle has no code for the dispatcher", async () => {
   for (const text of [await bundle([]), await bundle(['kvstore-source'])]) {
     expect(text).toContain('function fetchWire');
     expect(text).not.toContain('globalDispatcher');
+    expect(text).not.toContain('ECONNREFUSED');
   }
 });

@@ -4,12 +4,11 @@ import { tryParseJson } from '../model/value.ts';
 import type { Endpoint } from './endpoints.ts';
 import type { Answer } from './fetch.ts';
 import { withUpgradeHint } from './older-gateway.ts';
+import { certificateRefusal, isUnsent } from './system-errors/diagnosis.ts';
+import { innermost, type SystemError } from './system-errors/system-error.ts';
 
 const REQUEST_TIMEOUT = 408;
 const TOO_MANY_REQUESTS = 429;
-const NOT_CONNECTED = /ECONNREFUSED|CONNECT_TIMEOUT|HANDSHAKE_FAILURE/;
-/** In TLS 1.3 these arrive after the request was written, but the server has not read it. */
-const CLIENT_CERTIFICATE_ALERT = /_ALERT_(.*CERTIFICATE|UNKNOWN_CA)/;
 
 export function errorFromAnswer(answer: Answer, endpoint: Endpoint, isWrite: boolean): KvError {
   const { status } = answer;
@@ -59,45 +58,10 @@ export function networkError(
     ? 'within the timeout of the call'
     : `(${cause.code ?? cause.message})`;
   const message = `no answer from ${url} ${reason}`;
-  if (CLIENT_CERTIFICATE_ALERT.test(cause.code ?? '')) {
-    const problem = { reason: 'client-certificate' };
-    const refusal = `${url} needs a client certificate that it trusts ${reason}`;
-    return new KvError('UNAUTHENTICATED', refusal, { problem, cause: thrown });
-  }
+  const refusal = certificateRefusal(thrown as SystemError, url, reason);
+  if (refusal !== undefined) return refusal;
   if (isWrite && !isUnsent(thrown as SystemError))
     return new KvError('COMMIT_UNKNOWN', message, { cause: thrown });
   const code = hasTimedOut ? 'DEADLINE_EXCEEDED' : 'UNAVAILABLE';
   return new KvError(code, message, { retryable: true, cause: thrown });
-}
-
-/** Whether the error is that of a certificate which this process does not trust. */
-export function isUntrusted(error: SystemError): boolean {
-  return /CERT|LEAF_SIGNATURE/.test(innermost(error).code ?? '');
-}
-
-/** Whether no connection was opened, so that the store cannot have received the request. */
-function isUnsent(error: SystemError): boolean {
-  const { code = '', syscall = '' } = innermost(error);
-  const hasFailedToConnect = /^(connect|getaddrinfo)$/.test(syscall) || NOT_CONNECTED.test(code);
-  return error.isUnsent ?? (hasFailedToConnect || isUntrusted(error));
-}
-
-interface SystemError {
-  /** Set by the dispatcher's wire, which knows it. For `fetch` it has to be inferred. */
-  readonly isUnsent?: boolean;
-  readonly syscall?: string;
-  readonly message: string;
-  readonly code?: string;
-  readonly cause?: unknown;
-  /** One error for each address of a host name. */
-  readonly errors?: readonly SystemError[];
-}
-
-/**
- * Unwraps the root cause of a `fetch` error. Avoids `instanceof`, because the error may come from
- * another realm.
- */
-function innermost(error: SystemError): SystemError {
-  const inner = (error.cause as SystemError | undefined) ?? error.errors?.[0];
-  return inner === undefined ? error : innermost(inner);
 }

@@ -2,8 +2,8 @@
  * Diagnoses why a WebSocket does not open. WebSocket errors carry no cause, so this sends an HTTP
  * request to find one.
  */
-import { isUntrusted } from '../../http/attempt-errors.ts';
 import { Credentials } from '../../http/credentials.ts';
+import { isUntrusted } from '../../http/system-errors/diagnosis.ts';
 import type { Transport } from '../../http/transport.ts';
 import { KvError } from '../../model/errors.ts';
 
