@@ -10,6 +10,7 @@
  *   4. Classes and functions may be renamed (`Foo2`, `_Foo`), except in the modules that match `NEEDS_NAMES`.
  */
 import { appendFileSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { basename, dirname, join, relative } from 'node:path';
 import { transform } from 'esbuild';
 import { sourceTransform } from './transform/source-transform.ts';
@@ -67,6 +68,7 @@ export const bundleOptions = (root) => [
       adaptModules(root),
       lazyBuiltins(/^(node:)?https?$/),
       TELEMETRY_AS_COMMON_JS,
+      graphqlAsModules(root),
       WITHOUT_UNUSED,
       namedExports(root),
     ],
@@ -223,6 +225,20 @@ const TELEMETRY_AS_COMMON_JS = {
         : undefined,
     ),
 };
+
+/**
+ * Why: as CommonJS, graphql-js is bundled whole, and each use of one of its exports passes through several getters.
+ * All importers get the same files, because its classes are recognized by `instanceof`.
+ * @type {(root: string) => import('esbuild').Plugin}
+ */
+const graphqlAsModules = (root) => ({
+  name: 'graphql-as-modules',
+  setup: (bundler) =>
+    bundler.onResolve({ filter: /^graphql(\/|$)/ }, ({ path }) => {
+      const file = createRequire(join(root, 'package.json')).resolve(path);
+      return { path: file.replace(/\.js$/, '.mjs'), sideEffects: false };
+    }),
+});
 
 /**
  * What packages load at once for features that we do not use: what is imported, and by which module. Each would cost a process
