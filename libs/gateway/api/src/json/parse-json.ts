@@ -7,6 +7,7 @@ import { DecodeError, decodeText, parseExactJson, skipJsonString } from '@kvstor
 import { FieldError } from '../field-error.ts';
 import { JsonSource } from './json-source.ts';
 import { checkJsonSyntax, itemCountUpperBound } from './json-syntax.ts';
+import { parsePlainJson } from './plain-json.ts';
 
 /** The request member that holds a key's value as inline JSON, in place of the member `value`. */
 export const JSON_MEMBER = 'json';
@@ -35,7 +36,11 @@ export function parseJson(bytes: Uint8Array, exactMember = JSON_MEMBER): unknown
   if (bytes.length > UNCHECKED_BYTES_MAX) checkNesting(text);
   let value: unknown;
   try {
-    value = isDense(text) ? parseDense(text, exactMember) : parseExactJson(text, exactMember);
+    const isTextDense = isDense(text);
+    const mayBePlain = !isTextDense && bytes.length <= UNCHECKED_BYTES_MAX;
+    value = mayBePlain ? parsePlainJson(text) : undefined;
+    if (value !== undefined) return value;
+    value = isTextDense ? parseDense(text, exactMember) : parseExactJson(text, exactMember);
   } catch (error) {
     if (error instanceof FieldError) throw error;
     const why = FILE_NAME.test(text) ? fileHint(text) : positionHint(String(error));
