@@ -3,7 +3,7 @@
  * the text, and reports its size here.
  *
  * GraphQL aliases and JSON escapes can make the text far larger than the data that was read, so its
- * size is counted while it is written. Long stored values, after the first few KiB, and the entries
+ * size is counted while it is written. Long stored values and the entries
  * of a listing are deferred: the text holds only a placeholder, which is replaced piece by piece
  * while the answer is sent.
  *
@@ -15,15 +15,14 @@ import type { AnswerMemory } from '@kvstore/service';
 import { Semaphore } from '@kvstore/std';
 import { ownTurn } from '../http/own-turn.ts';
 import { RawJson, type TextMeter } from './execution/execute.ts';
-import { type DeferredJson, writeText, writeValue } from './deferred-json.ts';
+import { type DeferredJson, tryWriteText, writeText, writeValue } from './deferred-json.ts';
 
 /** Encloses the index of a deferred part. JSON text never has this character unescaped. */
 const PLACEHOLDER_DELIMITER = '\0';
 /**
- * Values are copied into the text up to this total, and further ones are deferred. Values of at
- * most `SHORT_BYTES_MAX` are always copied, and do not count.
+ * Values up to this size are copied into the text. A longer one is written faster from its bytes
+ * than by way of a string.
  */
-const COPIED_BYTES_MAX = 16 * 1024;
 const SHORT_BYTES_MAX = 256;
 /**
  * The estimated memory per character of text: up to two bytes, plus an allowance for the copy made
@@ -47,7 +46,6 @@ export class AnswerText implements TextMeter {
   readonly #memory: AnswerMemory;
   readonly #deadlineMs: number;
   readonly #deferred: DeferredJson[] = [];
-  #longValueBytes = 0;
   #unreservedBytes = 0;
   #longSteps: Semaphore | undefined;
   #pendingReservation: Promise<void> | undefined;
@@ -85,8 +83,6 @@ export class AnswerText implements TextMeter {
   /** Returns a placeholder, or undefined if the value should be copied into the text. */
   defer(bytes: Uint8Array, encoding: Encoding): RawJson | undefined {
     if (bytes.length <= SHORT_BYTES_MAX) return undefined;
-    this.#longValueBytes += bytes.length;
-    if (this.#longValueBytes <= COPIED_BYTES_MAX) return undefined;
     return this.placeholderFor((json) => writeValue(json, bytes, encoding));
   }
 
@@ -129,13 +125,14 @@ export class AnswerText implements TextMeter {
     for (;;) {
       const opening = json.indexOf(PLACEHOLDER_DELIMITER, at);
       if (opening === -1) break;
-      yield* writeText(writer, json.slice(at, opening));
+      if (!tryWriteText(writer, json, at, opening))
+        yield* writeText(writer, json.slice(at, opening));
       const closing = json.indexOf(PLACEHOLDER_DELIMITER, opening + 1);
       const write = this.#deferred[Number(json.slice(opening + 1, closing))] as DeferredJson;
       yield* write(writer);
       at = closing + 1;
     }
-    yield* writeText(writer, json.slice(at));
+    if (!tryWriteText(writer, json, at, json.length)) yield* writeText(writer, json.slice(at));
     yield writer.finish();
   }
 

@@ -8,6 +8,9 @@ import {
 } from '@kvstore/api';
 import { assert } from '@kvstore/std';
 
+/** The most bytes that a UTF-16 code unit takes in UTF-8. */
+const CHARACTER_BYTES_MAX = 3;
+
 /**
  * Appends JSON to the writer. Yields the writer's content whenever it has reached `PIECE_BYTES_MIN`,
  * and leaves the rest in the writer.
@@ -17,6 +20,13 @@ export type DeferredJson = (json: JsonWriter) => Generator<Buffer>;
 /** Writes text that is already JSON. */
 export function writeText(json: JsonWriter, text: string): Generator<Buffer> {
   return writeParts(json, slicesOf(text));
+}
+
+/** Writes `text[from, to)` without the generators of `writeText`, unless it could complete a piece. */
+export function tryWriteText(json: JsonWriter, text: string, from: number, to: number): boolean {
+  if (json.length + (to - from) * CHARACTER_BYTES_MAX >= PIECE_BYTES_MIN) return false;
+  json.raw(text.slice(from, to));
+  return true;
 }
 
 /** Writes a value as a JSON string. With `utf8`, the bytes must be valid UTF-8. */
