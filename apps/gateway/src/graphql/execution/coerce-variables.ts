@@ -15,6 +15,7 @@ import {
   type VariableDefinitionNode,
 } from 'graphql';
 import type { Variables } from './plan.ts';
+import { coerceValidVariables } from './valid-inputs.ts';
 
 const SMALL_CHARACTERS_MAX = 16 * 1024;
 /** An allowance for the punctuation of a member, and for a value that is not a string. */
@@ -28,6 +29,8 @@ export function coerceVariables(
   definitions: readonly VariableDefinitionNode[],
   given: Variables,
 ): Variables {
+  const valid = coerceValidVariables(schema, definitions, given);
+  if (valid !== undefined) return valid;
   if (isSmall(given)) return coerceSmall(schema, definitions, given);
   const entries = definitions.flatMap((definition): [string, unknown][] => {
     const name = definition.variable.name.value;

@@ -19,6 +19,7 @@ import {
   OperationTypeNode,
 } from 'graphql';
 import type { Plan, PlannedField, Shape, Variables } from './plan.ts';
+import { coerceValidArguments } from './valid-inputs.ts';
 
 /** An operation that is ready to run. Its variables are coerced. */
 export interface PreparedOperation {
@@ -91,7 +92,11 @@ export function execute(
 /** Returns the coerced arguments of a field. Throws `GraphQLError`. */
 export function argumentsOf({ definition, info }: PlannedField, variables: Variables): Variables {
   if (definition.args.length === 0) return NO_ARGUMENTS;
-  return getArgumentValues(definition, info.fieldNodes[0] as FieldNode, variables);
+  const node = info.fieldNodes[0] as FieldNode;
+  return (
+    coerceValidArguments(definition, node, variables) ??
+    getArgumentValues(definition, node, variables)
+  );
 }
 
 class Execution {
@@ -176,11 +181,14 @@ class Execution {
 
   /** Completes a value, or a promise of one, and handles any error as a field error. */
   #completeOrNull(value: unknown, field: PlannedField, shape: Shape, position: Position): Json {
+    if (value instanceof Promise) {
+      return value.then(
+        (resolved) => this.#completeOrNull(resolved, field, shape, position),
+        (error: unknown) => this.#nullOrThrow(error, field, shape, position),
+      );
+    }
     try {
-      const json =
-        value instanceof Promise
-          ? value.then((resolved) => this.#completeValue(resolved, field, shape, position))
-          : this.#completeValue(value, field, shape, position);
+      const json = this.#completeValue(value, field, shape, position);
       if (typeof json === 'string') return json;
       return json.catch((error: unknown) => this.#nullOrThrow(error, field, shape, position));
     } catch (error) {
