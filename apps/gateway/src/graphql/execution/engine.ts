@@ -3,8 +3,8 @@
  * the first request to `/graphql`.
  */
 import 'reflect-metadata';
-import { Catch, type ExceptionFilter, type INestApplicationContext, Module } from '@nestjs/common';
-import { APP_FILTER, NestFactory } from '@nestjs/core';
+import { type INestApplicationContext, Module } from '@nestjs/common';
+import { NestFactory } from '@nestjs/core';
 import {
   AbstractGraphQLDriver,
   type GqlModuleOptions,
@@ -17,14 +17,7 @@ import { replyField } from '../messages.ts';
 import { scalars } from '../resolvers/scalars.ts';
 import { RESOLVERS } from '../resolvers.ts';
 import { SCHEMA } from '../schema.ts';
-
-/** Passes errors on to GraphQL, which knows their path. Nest would log each of them. */
-@Catch()
-class ErrorsAsValues implements ExceptionFilter {
-  catch(error: unknown): unknown {
-    return error;
-  }
-}
+import { bindDirectly } from './direct-resolvers.ts';
 
 /** A driver that starts no routes: `GraphqlEdge` serves the schema, and `execute.ts` runs it. */
 class SchemaDriver extends AbstractGraphQLDriver {
@@ -41,7 +34,7 @@ const options: GqlModuleOptions = {
 
 @Module({
   imports: [GraphQLModule.forRoot(options)],
-  providers: [{ provide: APP_FILTER, useClass: ErrorsAsValues }, ...RESOLVERS],
+  providers: RESOLVERS,
 })
 class EngineModule {}
 
@@ -52,6 +45,7 @@ export class Engine {
   private constructor(app: INestApplicationContext) {
     this.#app = app;
     this.schema = app.get(GraphQLSchemaHost).schema;
+    for (const each of RESOLVERS) bindDirectly(this.schema, each, app.get<object>(each));
   }
 
   static async start(): Promise<Engine> {
