@@ -144,8 +144,15 @@ export class GraphqlEdge {
         ? await this.#runBatch(request, exchange, context)
         : await this.#runRequest(request, exchange, context, stream);
       const { status, json } = outcome;
-      if (json !== undefined)
-        await respond(exchange, responseType, { status, json, text: context.text }, memory);
+      if (json !== undefined) {
+        const sending = respond(
+          exchange,
+          responseType,
+          { status, json, text: context.text },
+          memory,
+        );
+        if (sending !== undefined) await sending;
+      }
       context.releasePages();
       return outcome;
     } catch (error) {

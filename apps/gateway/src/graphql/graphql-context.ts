@@ -63,35 +63,36 @@ export class GraphqlContext {
 
   /**
    * Calls one API operation with the arguments of a field, within the document's deadline. With
-   * `needsValue`, `Get` also reads a large value that is stored in chunks. Throws
+   * `needsValue`, `Get` also reads a large value that is stored in chunks. Rejects with
    * `FailureException`.
    */
-  async run<Name extends OperationName>(
+  run<Name extends OperationName>(
     name: Name,
     args: RequestFields<Name>,
     needsValue = false,
   ): Promise<ReplyOf<Name>> {
-    return this.#run(name, requestOf(name, args), needsValue);
+    return this.#run(name, () => requestOf(name, args), needsValue);
   }
 
   /**
    * Counts the results of a listing, in the state of its page if that is given. The page's revision
    * alone would also count the keys that have expired and wait for their removal.
    */
-  async count<Name extends 'List' | 'IndexQuery'>(
+  count<Name extends 'List' | 'IndexQuery'>(
     name: Name,
     args: RequestFields<Name>,
     pagePoint?: ReadPoint,
   ): Promise<ReplyOf<Name>> {
     const point = pagePoint && { ...pagePoint, time: '' };
-    return this.#run(name, { ...requestOf(name, args), ...point, count_only: true }, false);
+    return this.#run(name, () => ({ ...requestOf(name, args), ...point, count_only: true }), false);
   }
 
   async #run<Name extends OperationName>(
     name: Name,
-    request: RequestOf<Name>,
+    buildRequest: () => RequestOf<Name>,
     needsValue: boolean,
   ): Promise<ReplyOf<Name>> {
+    const request = buildRequest();
     const arrivedMs = performance.now();
     // When the gateway's memory for answers runs short, only one answer at a time may keep growing.
     // Waiting for a lock can take long, so give up that right first, if this answer has it.

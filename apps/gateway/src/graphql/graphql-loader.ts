@@ -34,6 +34,11 @@ export class GraphqlLoader {
     );
   }
 
+  /** Undefined until `loadEdge` has succeeded. */
+  get loadedEdge(): GraphqlEdge | undefined {
+    return this.#loadedEdge;
+  }
+
   /** If loading fails, the next request tries again. */
   loadEdge(): Promise<GraphqlEdge> {
     this.#edgePromise ??= import('./edge.ts')

@@ -21,13 +21,14 @@ export function withGraphqlRoute(
    */
   async function answer(exchange: HotExchange): Promise<void> {
     try {
-      const caller = await calls.authenticate(exchange.credentials);
+      const authentication = calls.authenticate(exchange.credentials);
+      const caller = authentication instanceof Promise ? await authentication : authentication;
       if (isFailure(caller)) {
         audit?.recordRefusal('graphql', exchange.method, exchange, caller);
         answerProblem(exchange, caller);
         return;
       }
-      const edge = await graphql.loadEdge();
+      const edge = graphql.loadedEdge ?? (await graphql.loadEdge());
       await edge.answer(exchange, exchange.readValue());
     } catch (error) {
       const failure = calls.handleException(error, exchange.requestId);

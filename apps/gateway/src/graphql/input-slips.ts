@@ -15,6 +15,8 @@ import type { PreparedOperation } from './execution/execute.ts';
 import type { JsonInput } from './resolvers/json-scalar.ts';
 
 type Input = Readonly<Record<string, unknown>>;
+/** The description of the first mistake, if there is one. */
+type Slip = string | undefined;
 
 /** The members that restrict a write, in whichever input they occur. */
 const GUARDS = [
@@ -46,62 +48,79 @@ export function refuseSlips({ plan: { root }, variables }: PreparedOperation): v
   for (const { name, info } of root.fields) {
     const argument = info.fieldNodes[0]?.arguments?.find((each) => each.name.value === 'input');
     const input = (argument && valueFromASTUntyped(argument.value, variables)) ?? {};
-    const [slip] = slipsOfMutation(info.fieldName, input as Input);
+    const slip = slipOfMutation(info.fieldName, input as Input);
     if (slip !== undefined) refuse(`Nothing was written. In ${name}, ${slip}`);
   }
 }
 
-function* slipsOfMutation(mutation: string, input: Input): Generator<string> {
+function slipOfMutation(mutation: string, input: Input): Slip {
+  const isRange = mutation === 'deleteRange' || mutation === 'seriesDelete';
   // For a mutation with a single write, the input itself is that write.
-  yield* slipsOfItem(input, 'input');
-  if (mutation === 'deleteRange' || mutation === 'seriesDelete') yield* slipsOfRange(input);
+  return (
+    slipOfItem(input, 'input') ?? (isRange ? slipOfRange(input) : undefined) ?? slipOfLists(input)
+  );
+}
+
+function slipOfLists(input: Input): Slip {
   for (const name of LIST_MEMBERS) {
     if (isMissing(input[name])) continue;
     // GraphQL accepts a single item in place of a list.
     for (const [at, item] of [input[name]].flat().entries()) {
-      yield* slipsOfItem((item ?? {}) as Input, `input.${name}[${at}]`);
+      const slip = slipOfItem((item ?? {}) as Input, `input.${name}[${at}]`);
+      if (slip !== undefined) return slip;
     }
   }
+  return undefined;
 }
 
-function* slipsOfRange(input: Input): Generator<string> {
+function slipOfRange(input: Input): Slip {
   for (const name of ['prefix', 'start', 'end']) {
     if (input[name] === '')
-      yield `input.${name} is empty, so it would not limit the delete. Give it a value, or leave it out.`;
+      return `input.${name} is empty, so it would not limit the delete. Give it a value, or leave it out.`;
   }
   const named = LOWER_BOUNDS.find((name) => name in input);
   if (named !== undefined && LOWER_BOUNDS.every((name) => isMissing(input[name])))
-    yield `input.${named} is null, so the delete has no lower bound. Give it a value, or leave it out.`;
+    return `input.${named} is null, so the delete has no lower bound. Give it a value, or leave it out.`;
+  return undefined;
 }
 
 /** Checks one write or comparison. */
-function* slipsOfItem(item: Input, place: string): Generator<string> {
-  const { conditions, type, by, target, json, patch } = item;
-  yield* unsetVariables(item, GUARDS, place);
-  if (!isMissing(conditions)) yield* slipsOfConditions(conditions as Input, `${place}.conditions`);
-  if (type === 'ADD' && isMissing(by)) yield `${place}.by has no value. Give the amount to add.`;
-  if (target !== undefined) {
-    yield* unsetVariables(item, ['op', ...OPERANDS], place);
-    if (OPERANDS.every((name) => isMissing(item[name])))
-      yield `${place} has nothing to compare with. Give number, text, json or value.`;
-  }
+function slipOfItem(item: Input, place: string): Slip {
+  const { conditions, target } = item;
+  return (
+    unsetVariable(item, GUARDS, place) ??
+    (isMissing(conditions)
+      ? undefined
+      : slipOfConditions(conditions as Input, `${place}.conditions`)) ??
+    (target === undefined ? undefined : slipOfComparison(item, place)) ??
+    slipOfValue(item, place)
+  );
+}
+
+function slipOfComparison(item: Input, place: string): Slip {
+  const unset = unsetVariable(item, ['op', ...OPERANDS], place);
+  if (unset !== undefined || OPERANDS.some((name) => !isMissing(item[name]))) return unset;
+  return `${place} has nothing to compare with. Give number, text, json or value.`;
+}
+
+function slipOfValue({ type, by, json, patch }: Input, place: string): Slip {
+  if (type === 'ADD' && isMissing(by)) return `${place}.by has no value. Give the amount to add.`;
   if (jsonTextOf(patch).startsWith('"'))
-    yield `${place}.patch is a string, which would replace the whole value. ${PASS_OBJECT} To store a string, use put.`;
+    return `${place}.patch is a string, which would replace the whole value. ${PASS_OBJECT} To store a string, use put.`;
   if (STRINGIFIED.test(jsonTextOf(json)))
-    yield `${place}.json is a string that holds JSON. ${PASS_OBJECT} For JSON text, use text instead of json.`;
+    return `${place}.json is a string that holds JSON. ${PASS_OBJECT} For JSON text, use text instead of json.`;
+  return undefined;
 }
 
-function* slipsOfConditions(conditions: Input, place: string): Generator<string> {
-  yield* unsetVariables(conditions, Object.keys(conditions), place);
-  if (Object.values(conditions).every(isMissing))
-    yield `${place} is an empty condition. Give a member a value, or leave conditions out for an unconditional write.`;
+function slipOfConditions(conditions: Input, place: string): Slip {
+  const unset = unsetVariable(conditions, Object.keys(conditions), place);
+  if (unset !== undefined || !Object.values(conditions).every(isMissing)) return unset;
+  return `${place} is an empty condition. Give a member a value, or leave conditions out for an unconditional write.`;
 }
 
-function* unsetVariables(input: Input, names: readonly string[], place: string): Generator<string> {
-  for (const name of names) {
-    if (name in input && input[name] === undefined)
-      yield `the variable of ${place}.${name} is not set. Set it, or leave ${name} out.`;
-  }
+function unsetVariable(input: Input, names: readonly string[], place: string): Slip {
+  const name = names.find((each) => each in input && input[each] === undefined);
+  return name && `the variable of ${place}.${name} is not set. Set it, or leave ${name} out.`;
 }
 
 function isMissing(value: unknown): boolean {

@@ -3,6 +3,7 @@
  * `MessageSchema` describes. A field `create_revision` of a message is `createRevision` in GraphQL.
  * GraphQL has no maps, so tags are a list of names and values there.
  */
+/// <reference lib="esnext.collection" />
 import {
   newMessage,
   numberRange,
@@ -73,23 +74,21 @@ export interface Tag {
   readonly value: string;
 }
 
-/**
- * With the `u` flag, a valid surrogate pair is one code point, so this pattern matches only
- * unpaired surrogates.
- */
-const LONE_SURROGATE = /\p{Surrogate}/u;
-
 /** Rejects a lone surrogate: it has no UTF-8 form, and another character would be stored instead. */
 export function checkedText(text: string): string {
-  return LONE_SURROGATE.test(text) ? refuse('A string contains half of a surrogate pair.') : text;
+  return text.isWellFormed() ? text : refuse('A string contains half of a surrogate pair.');
 }
 
 function messageOf(schema: MessageSchema, args: Fields): Fields {
   const message = newMessage(schema) as Record<string, unknown>;
-  for (const { name, type, rule } of schema.fields) {
+  const fields = fieldsByGraphqlName.getOrInsertComputed(schema, mapFields);
+  // A message has far more fields than a request gives.
+  for (const given in args) {
+    const field = fields.get(given);
     // An explicit null counts as an absent argument.
-    const value = args[graphqlName(name)] ?? undefined;
-    if (value === undefined) continue;
+    const value = args[given] ?? undefined;
+    if (field === undefined || value === undefined) continue;
+    const { name, type, rule } = field;
     if (rule === 'map') message[name] = mapOf(value as readonly Tag[]);
     else if (rule === 'list')
       message[name] = (value as unknown[]).map((each) => convertValue(type, each, name));
@@ -98,9 +97,15 @@ function messageOf(schema: MessageSchema, args: Fields): Fields {
   return message;
 }
 
-type FieldType = MessageSchema['fields'][number]['type'];
+type Field = MessageSchema['fields'][number];
 
-function convertValue(type: FieldType, value: unknown, name: string): unknown {
+const fieldsByGraphqlName = new WeakMap<MessageSchema, ReadonlyMap<string, Field>>();
+
+function mapFields({ fields }: MessageSchema): ReadonlyMap<string, Field> {
+  return new Map(fields.map((field) => [graphqlName(field.name), field]));
+}
+
+function convertValue(type: Field['type'], value: unknown, name: string): unknown {
   // Message and enum types are objects. A scalar type is just its name.
   if (typeof type === 'object') {
     return type.is === 'message' ? messageOf(type, value as Fields) : value;
@@ -119,16 +124,8 @@ function mapOf(tags: readonly Tag[]): Readonly<Record<string, string>> {
   return Object.fromEntries(tags.map(({ name, value }) => [checkedText(name), checkedText(value)]));
 }
 
-/** This cache is bounded, because it holds only the names of declared fields. */
-const graphqlNames = new Map<string, string>();
-
 function graphqlName(snakeCaseName: string): string {
-  let name = graphqlNames.get(snakeCaseName);
-  if (name === undefined) {
-    name = snakeCaseName.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
-    graphqlNames.set(snakeCaseName, name);
-  }
-  return name;
+  return snakeCaseName.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
 }
 
 export function protoName(name: string): string {

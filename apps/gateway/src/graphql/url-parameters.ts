@@ -36,9 +36,13 @@ const LABEL_NAME = /^[\w.-]{1,128}$/;
  * if one is not in `table`.
  */
 export function urlParameters(target: string, table: ParameterTable): Query {
+  const query = queryOf(target);
+  return orThrow(parseQuery(query && withoutLabels(query, table), table));
+}
+
+function withoutLabels(query: string, table: ParameterTable): string {
   let unknownCount = 0;
-  const parts = queryOf(target).split('&');
-  const kept = parts.filter((part) => {
+  const kept = query.split('&').filter((part) => {
     const [name = ''] = part.split('=', 1);
     if (Object.hasOwn(table, name)) return true;
     unknownCount += 1;
@@ -46,7 +50,7 @@ export function urlParameters(target: string, table: ParameterTable): Query {
     // Any other unknown parameter is kept, so that `parseQuery` rejects it.
     return !isIgnored;
   });
-  return orThrow(parseQuery(kept.join('&'), table));
+  return kept.join('&');
 }
 
 function isLabel(name: string): boolean {

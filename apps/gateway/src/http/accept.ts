@@ -86,7 +86,7 @@ export function preferredMediaType<T extends string>(
   accept: string | undefined,
   types: readonly T[],
 ): T | undefined {
-  if (accept === undefined) return undefined;
+  if (accept === undefined || accept === '*/*') return undefined;
   const named = parse(accept).filter(({ quality }) => quality > 0);
   named.sort((a, b) => b.quality - a.quality);
   return named.map(({ type }) => types.find((each) => each === type)).find(Boolean);

@@ -181,6 +181,7 @@ export class Calls {
     request: TraceableCall,
     work: () => Promise<Answer>,
   ): Promise<Answer> {
+    if (this.#parts.monitor.tracer === undefined) return work();
     return this.#withTrace(request, async (trace) => {
       const answer = await work();
       if (trace !== undefined) endTrace(trace, name, answer.code, request.arrivedMs, request);

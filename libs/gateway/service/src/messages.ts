@@ -1,9 +1,10 @@
 /** Converts between the API messages declared in `proto/` and the input and output of handlers. */
-import type { OperationName, ReplyOf, RequestOf } from '@kvstore/api';
+import type { Draft, OperationName, ReplyOf, RequestOf } from '@kvstore/api';
 import type { PutRequest } from '@kvstore/cluster-client';
 import { type Failure, orThrow } from '@kvstore/contract';
 import { readWholeChunkedValue } from './answers/counted-reads.ts';
 import type { Calls, Codec } from './call.ts';
+import type { Found } from './kv/kv-api.ts';
 import type { Protocol } from './monitoring/request-log.ts';
 import { entryOf, decodeKey } from './operations/entry.ts';
 import {
@@ -113,16 +114,22 @@ const CUSTOM_CODECS: { readonly [Name in OperationName]?: MessageCodec<Name> } =
   Transaction: { decode: (call) => call.request(), encode: (_call, answer) => answer.message() },
   Get: {
     decode: (call) => getInputOf(call.request()),
-    async encode({ needsValue }, found, { read }, context) {
-      const { entry, revision } = found;
-      const value =
-        isChunked(entry) && needsValue
-          ? orThrow(await readWholeChunkedValue(found, context))
-          : entry.value;
-      const shown = entryOf(read.namespace, decodeKey(read.key), entry);
-      // `entryOf` marks a large value as omitted. `Get` returns the value whenever it is wanted, so
-      // clear that mark.
-      return { ...shown, omitted_bytes: undefined, value, revision };
+    encode({ needsValue }, found, { read }, context) {
+      if (!needsValue || !isChunked(found.entry)) return getReply(read, found, found.entry.value);
+      return readWholeChunkedValue(found, context).then((value) =>
+        getReply(read, found, orThrow(value)),
+      );
     },
   },
 };
+
+function getReply(
+  { namespace, key }: GetInput['read'],
+  { entry, revision }: Found,
+  value: Uint8Array,
+): ReplyOf<'Get'> {
+  const reply: Draft<ReplyOf<'Get'>> = entryOf(namespace, decodeKey(key), entry);
+  // `entryOf` marks a large value as omitted. `Get` returns the value whenever it is wanted, so
+  // clear that mark.
+  return Object.assign(reply, { omitted_bytes: undefined, value, revision });
+}

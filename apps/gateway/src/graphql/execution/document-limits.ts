@@ -63,7 +63,8 @@ interface Measure {
 interface MeasuredOperation extends Measure {
   /** The opening words of error messages about this operation. */
   readonly messageStart: string;
-  readonly variableDefaults: Variables;
+  /** Undefined if no variable has a default. */
+  readonly variableDefaults: Variables | undefined;
 }
 
 const EMPTY_MEASURE: Measure = { depth: 0, aliases: 0, fields: 0, fieldsPerEntry: new Map() };
@@ -96,7 +97,8 @@ export function parseWithinLimits(text: string): ParsedDocument {
 }
 
 function checkComplexity(operation: MeasuredOperation, given: Variables): void {
-  const variables = { ...operation.variableDefaults, ...given };
+  const { variableDefaults } = operation;
+  const variables = variableDefaults === undefined ? given : { ...variableDefaults, ...given };
   let complexity = operation.fields;
   for (const [rootField, fields] of operation.fieldsPerEntry) {
     // `operation.fields` already includes the first entry.
@@ -270,12 +272,11 @@ function maxEntriesOf({ name, arguments: given = [] }: FieldNode, variables: Var
 const ROOT_TYPES = ['Query', 'Mutation', 'Subscription'];
 const PAGED_FIELDS = ['keys', 'history', 'index', 'traverse'];
 
-function defaultsOf({ variableDefinitions = [] }: OperationDefinitionNode): Variables {
-  return Object.fromEntries(
-    variableDefinitions.flatMap(({ variable, defaultValue }) =>
-      defaultValue === undefined ? [] : [[variable.name.value, valueFromASTUntyped(defaultValue)]],
-    ),
+function defaultsOf({ variableDefinitions = [] }: OperationDefinitionNode): Variables | undefined {
+  const defaults = variableDefinitions.flatMap(({ variable, defaultValue }): [string, unknown][] =>
+    defaultValue === undefined ? [] : [[variable.name.value, valueFromASTUntyped(defaultValue)]],
   );
+  return defaults.length === 0 ? undefined : Object.fromEntries(defaults);
 }
 
 function shortened(names: readonly string[]): readonly string[] {

@@ -26,13 +26,13 @@ const WITHOUT_VALUE = new Set(['id', 'namespace', 'key', 'version', 'modRevision
 @Resolver('Query')
 export class QueryResolver {
   @Query()
-  async key(
+  key(
     @Args() args: QueryArgs['key'],
     @Context() context: GraphqlContext,
     @Info() info: FieldInfo,
   ): Promise<ReplyOf<'Get'> | null> {
-    const entry = await readEntry(args, context, info);
-    return entry && readsPast(args) ? asPastVersion(entry) : entry;
+    const reading = readEntry(args, context, info);
+    return readsPast(args) ? reading.then((entry) => entry && asPastVersion(entry)) : reading;
   }
 
   @Query()
