@@ -26,7 +26,11 @@ export function connect(
 
 async function connectClient(system: System, documents: readonly object[]): Promise<Connection> {
   const client = system.name === 'etcd' ? 'etcd3' : 'kvstore';
-  const store = await openStore({ client, address: (await system.endpoints()).http });
+  const { http } = await system.endpoints();
+  // Our client shares the connections of `fetch` by origin, and the benchmark's status requests have
+  // moved those off the fast path (ADR 12). Another name gives the client its own.
+  const address = client === 'kvstore' ? http.replace('127.0.0.1', 'localhost') : http;
+  const store = await openStore({ client, address });
   return {
     get: (key) => store.get(key),
     put: async (key, index) => revisionOf(await store.put(key, documents[index] as object)),

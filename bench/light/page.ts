@@ -1,4 +1,4 @@
-/** The tables of `bench light`, and their place in docs/internals/benchmarks.md. */
+/** The tables of `bench light`, and their place in docs/internals/benchmarks.md and the README. */
 import { replaceBlocks } from '../report/pages.ts';
 import { cell, markdownTable, ratioCell, warn } from '../report/table.ts';
 import { printThreads } from '../report/thread-table.ts';
@@ -31,7 +31,22 @@ export function printResult(result: LightResult): void {
 
 export function writeLightPage(result: LightResult): void {
   const warnings = result.warnings.map((warning) => `\n\nWarning: ${warning}.`).join('');
-  replaceBlocks('light', { 'docs/internals/benchmarks.md': summaryOf(result) + warnings });
+  replaceBlocks('light', {
+    'docs/internals/benchmarks.md': summaryOf(result) + warnings,
+    'README.md': headline(result),
+  });
+}
+
+/** Every call of the run, in the layout `services`. */
+function headline({ works }: LightResult): string {
+  const rows = [...Map.groupBy(works, titleOf)].map(([title, loads]) => [
+    title,
+    ...(['single', 'burst'] as const).map((name) => {
+      const stores = loads.find(({ load }) => load === name)?.stores;
+      return cell(stores?.find(({ store }) => store === 'services')?.speed?.median, 1);
+    }),
+  ]);
+  return markdownTable(['light load', 'single calls', 'a burst after a pause'], rows);
 }
 
 export function summaryOf({ commit, machine, peer, sizes, works }: LightResult): string {

@@ -62,6 +62,14 @@ const overGraphql = GRAPHQL_OPERATIONS.map((operation): Work => ({
   operation,
 }));
 
+const aloneOverGraphql = (['put', 'get'] as const).map((operation): Work => ({
+  name: `graphql-${operation}-1`,
+  group: 'latency',
+  kind: 'one-client',
+  protocol: 'graphql',
+  operation,
+}));
+
 const LEASE_GET: Work = {
   name: 'rest-lease-get-1',
   group: 'latency',
@@ -79,7 +87,13 @@ const MIXED: Work = {
 };
 
 /** All workloads, in the order in which they run. */
-export const works: readonly Work[] = [...overGraphql, ...combined, MIXED, LEASE_GET];
+export const works: readonly Work[] = [
+  ...overGraphql,
+  ...combined,
+  MIXED,
+  ...aloneOverGraphql,
+  LEASE_GET,
+];
 
 export function toolsOf(selected: readonly Work[]): readonly Tool[] {
   const loaded = selected.filter(({ kind }) => kind === 'throughput');
@@ -102,15 +116,16 @@ export function workLoad(
   teardown: Teardown,
 ): WorkLoad {
   const { operation, protocol } = work;
+  const spoken = protocol === 'graphql' ? withGraphql(system) : system;
   if (work.kind === 'one-client' && operation !== 'mixed') {
-    const load = oneClient(protocol, operation, work === LEASE_GET ? underLease(system) : system);
+    const load = oneClient(protocol, operation, work === LEASE_GET ? underLease(system) : spoken);
     return { load, latencies: undefined };
   }
   if (protocol !== 'grpc' || operation === 'mixed') {
     const load = restLoad(
       operationsOf(work),
       clientsFactor * REST_CONNECTIONS,
-      protocol === 'graphql' ? withGraphql(system) : system,
+      spoken,
       directory,
       teardown,
     );
@@ -166,7 +181,7 @@ function underLease(system: System): System {
 
 function oneClient(protocol: Work['protocol'], operation: Operation, system: System): Load {
   return async (seconds) => {
-    const caller: Caller = await (protocol === 'rest' ? restCaller(system, 1) : grpcCaller(system));
+    const caller: Caller = await (protocol === 'grpc' ? grpcCaller(system) : restCaller(system, 1));
     try {
       return await runSingleClient(caller, operation, seconds);
     } finally {

@@ -49,7 +49,9 @@ function allFigures(commit: string, main: ProgramsResult, all: readonly Programs
 }
 
 function headline(layouts: readonly ProgramsResult[]): string {
-  const rows = layouts.flatMap((result) =>
+  // `services`, the layout of Compose, comes first.
+  const sorted = layouts.toSorted((a, b) => b.layout.localeCompare(a.layout));
+  const rows = sorted.flatMap((result) =>
     HEADLINES.map(([words, operation]) => [
       words,
       `\`${result.layout}\``,

@@ -50,14 +50,16 @@ const EVEN = { median: 1, min: 1, max: 1, pairs: [1] };
 const figures: Figures = {
   commit: 'abc1234',
   runs: [
-    run,
     {
       ...run,
-      values: 'json:2000',
-      rows: ['put', 'get', 'range'].map((each) => row(`rest-${each}`, 3, 2)),
+      layout: 'services',
+      rows: ['rest-put', 'rest-get', 'graphql-put', 'graphql-get'].flatMap((name) => [
+        row(name, 3, 2),
+        row(`${name}-1`, 1, 2),
+      ]),
+      warnings: ['3 requests failed'],
     },
-    { ...run, values: 'json:16000', rows: [row('rest-put', 9, 10)] },
-    { ...run, layout: 'services', rows: [row('rest-put', 1, 4)], warnings: ['3 requests failed'] },
+    run,
   ],
   networks: [
     {
@@ -89,14 +91,14 @@ test('the page gets every workload, layout and network, including those that etc
   const page = squeezed('docs/internals/benchmarks.md');
   expect(page).toContain('| `rest-put` | `json:128` | 2,000/1,000 | 2.00 (2.00–2.00) | 9/9 |');
   expect(page).toContain('| `grpc-put` | `json:128` | 3,000/4,000 | 0.75 (0.75–0.75) |');
-  expect(page).toMatch(/`services`\n[^]*`rest-put` . `json:128` . 1\/4 /);
+  expect(page).toMatch(/`services`\n[^]*`rest-put` . `json:128` . 3\/2 /);
   expect(page).toContain('| PUT at the leader, p50 ms | 47/44 |');
   expect(page).toContain('| elections | 1/0 |');
 });
 
-test('the README gets wins and losses in plain words, and the idle memory', () => {
+test('the README gets the wins and losses of the first run, and the idle memory', () => {
   writePages(figures, root);
-  const facts = ['| write values of 128 bytes | 2.0 |', 'one at a time | 0.5 |', '330 MB', '50 MB'];
+  const facts = ['| GraphQL get | 0.5 | 1.5 |', '330 MB', '50 MB'];
   for (const fact of facts) expect(squeezed('README.md')).toContain(fact);
 });
 

@@ -16,11 +16,10 @@ const ROOT = join(import.meta.dirname, '../..');
 
 /** The rows of the README. They are fixed, so that it cannot quote only the wins of a run. */
 const HEADLINES = [
-  ['write values of 128 bytes', 'json:128', 'rest-put'],
-  ['write documents of 2 KB', 'json:2000', 'rest-put'],
-  ['write documents of 16 KB', 'json:16000', 'rest-put'],
-  ['read documents of 2 KB', 'json:2000', 'rest-get'],
-  ['write small values from one client, one at a time', 'json:128', 'rest-put-1'],
+  ['REST get', 'rest-get-1', 'rest-get'],
+  ['GraphQL get', 'graphql-get-1', 'graphql-get'],
+  ['REST put', 'rest-put-1', 'rest-put'],
+  ['GraphQL put', 'graphql-put-1', 'graphql-put'],
 ] as const;
 
 export interface Run {
@@ -142,17 +141,17 @@ function networkTable(networks: readonly LinksResult[]): string {
   );
 }
 
+/** Quotes the first run. */
 function headline({ runs }: Figures): string {
-  const lines = HEADLINES.map(([words, values, name]) => {
-    const run = runs.find((each) => each.layout === 'nodes' && each.values === values);
-    const row = run?.rows.find(({ work }) => work.name === name);
-    assert(row !== undefined, `the run lacks ${name} with ${values}`);
-    return [words, cell(row.ratio?.median, 1)];
-  });
-  const { machine, systems } = firstOf(runs);
+  const { layout, values, rows, systems } = firstOf(runs);
+  const ratioOf = (name: string): string => {
+    const row = rows.find(({ work }) => work.name === name);
+    assert(row !== undefined, `the run in the layout ${layout} with ${values} lacks ${name}`);
+    return cell(row.ratio?.median, 1);
+  };
+  const lines = HEADLINES.map(([words, ...names]) => [words, ...names.map(ratioOf)]);
   return [
-    `Requests a second of the server over REST, as a multiple of etcd's. Both have three nodes on one machine with ${machine.cpus} cores ([method, and other protocols and layouts](docs/internals/benchmarks.md)).`,
-    markdownTable(['work', 'times etcd'], lines),
+    markdownTable(['without pauses', '1 connection', '64 connections'], lines),
     `An idle cluster uses ${systems[0]?.idleMB} MB of memory, and one of etcd ${systems[1]?.idleMB} MB.`,
   ].join('\n\n');
 }
