@@ -13,7 +13,7 @@ import Database from 'better-sqlite3';
 import { NodeDisk, openSegmentedLog } from '@kvstore/disk';
 import { EntryKind } from '@kvstore/raft';
 import { LOG_START, logIndex, nextChain, term, type LogPosition } from '@kvstore/std';
-import { realTimers } from '@kvstore/testing';
+import { realClock, realTimers } from '@kvstore/testing';
 import { median, percentiles, round } from './measure/statistics.ts';
 import { parseOptions, positiveInteger } from './options.ts';
 import { machine } from './report/machine.ts';
@@ -116,6 +116,7 @@ async function runLog({ directory, entryBytes, ms }: Plan, inFlight: number): Pr
     disk: new NodeDisk(directory),
     directory: 'log',
     label: 'bench',
+    clock: realClock,
     timers: realTimers,
   });
   const body = bodyOf(entryBytes);

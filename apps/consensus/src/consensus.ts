@@ -318,11 +318,11 @@ export function initialVotersOf({ node, directory }: NodeContext): readonly Node
 }
 
 async function openStores(context: NodeContext, logger: KvLogger): Promise<Stores> {
-  const { disk, cluster, group, node, nodes, timers, established, incarnation } = context;
+  const { disk, cluster, group, node, nodes, clock, timers, established, incarnation } = context;
   const isAlone = nodes.every((other) => other === node);
   const directory = `consensus/${group}`;
   const label = `${cluster}/${group}/${node}`;
-  const commonOptions = { disk, label, timers, mustExist: established };
+  const commonOptions = { disk, label, clock, timers, mustExist: established };
   try {
     const hardStates = await openHardState({ ...commonOptions, directory });
     const log = await openSegmentedLog({

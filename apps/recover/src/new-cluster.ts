@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { clusterIdOf } from '@kvstore/contract';
 import { NodeDisk, openHardState, openSegmentedLog } from '@kvstore/disk';
 import type { Keyring } from '@kvstore/encryption';
-import { systemTimers } from '@kvstore/lifecycle';
+import { systemClock, systemTimers } from '@kvstore/lifecycle';
 import { DataDirectory } from '@kvstore/process';
 import { configurationOf } from '@kvstore/raft';
 import { encodeBaseNote } from '@kvstore/sequencer';
@@ -38,7 +38,7 @@ export async function createSingleNodeCluster(
   await directory.recordFoundedCluster(clusterId, founders);
   // `label` is stored in the files and names their owner: cluster, Raft group and node. Consensus
   // refuses files whose label differs from its own.
-  const shared = { disk, label: `${cluster}/g0/${node}`, timers: systemTimers };
+  const shared = { disk, label: `${cluster}/g0/${node}`, clock: systemClock, timers: systemTimers };
   const hardState = await openHardState({ ...shared, directory: 'consensus/g0' });
   await hardState.save({ term: position.term, vote: undefined });
   await hardState.close();

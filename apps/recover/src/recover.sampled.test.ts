@@ -13,7 +13,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { NodeDisk, openSegmentedLog } from '@kvstore/disk';
-import { asStartError, systemTimers } from '@kvstore/lifecycle';
+import { asStartError, systemClock, systemTimers } from '@kvstore/lifecycle';
 import { acquireDirectoryLock } from '@kvstore/sqlite';
 import { longTest } from '@kvstore/testing';
 import { killLeftovers, NodeProcess } from '../../../test/support/node-process.ts';
@@ -317,6 +317,7 @@ describe('recovery refuses with a one-line reason and changes nothing, for', () 
       disk: new NodeDisk(dataDir),
       directory: 'standalone/consensus/g0/log',
       label: 'dev/g0/node-1',
+      clock: systemClock,
       timers: systemTimers,
     });
     await log.close();

@@ -12,7 +12,7 @@ import { RECOVERED_FOLDER, STANDALONE_FOLDER } from '@kvstore/config';
 import { NodeDisk, openSegmentedLog } from '@kvstore/disk';
 import type { Keyring } from '@kvstore/encryption';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
-import { StartError, systemTimers } from '@kvstore/lifecycle';
+import { StartError, systemClock, systemTimers } from '@kvstore/lifecycle';
 import { lastConfigurationOf, type LogStore } from '@kvstore/sequencer';
 import { acquireDirectoryLock } from '@kvstore/sqlite';
 import { LEVEL_FLOOR, StateMachine } from '@kvstore/state-machine';
@@ -163,6 +163,7 @@ async function openCopiedLog(
     disk: new NodeDisk(buildDir),
     directory: `${folder}/consensus/g0/log`,
     label,
+    clock: systemClock,
     timers: systemTimers,
     mustExist: true,
     keyring,

@@ -1,5 +1,8 @@
 /** Timers that a test fires. */
-import type { Timer, Timers } from '@kvstore/std';
+import type { Clock, Timer, Timers } from '@kvstore/std';
+
+/** The clock for code that runs on `ManualTimers`: no time passes. */
+export const stoppedClock: Clock = { monotonicMs: () => 0, wallMs: () => 0 };
 
 export class ManualTimers implements Timers {
   readonly #pending = new Set<{ readonly delayMs: number; readonly callback: () => void }>();

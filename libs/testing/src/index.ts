@@ -15,7 +15,7 @@ export { makeBase, makeBody, makeEntries } from './log-entries.ts';
 export { hardStateConformance, logStoreConformance } from './log-store-conformance.ts';
 export type { StoreHarness } from './log-store-conformance.ts';
 export { MemoryHardState, MemoryLogStore } from './log-store-memory.ts';
-export { ManualTimers } from './disk-timers.ts';
+export { ManualTimers, stoppedClock } from './disk-timers.ts';
 export { VirtualTime } from './virtual-time.ts';
 export { busConformance } from './bus-conformance.ts';
 export type { BusPair } from './bus-conformance.ts';

@@ -22,7 +22,7 @@ async function openFiles(root: string): Promise<MemberStores> {
   mkdirSync(root, { recursive: true });
   const disk = new NodeDisk(root);
   const label = 'test/g0/node-1';
-  const shared = { disk, label, timers: realTimers };
+  const shared = { disk, label, clock: realClock, timers: realTimers };
   return {
     hardStates: await openHardState({ ...shared, directory: 'state' }),
     log: await openSegmentedLog({ ...shared, directory: 'log', segmentBytes: 1024 * 1024 }),

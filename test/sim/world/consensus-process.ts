@@ -52,7 +52,13 @@ export async function startConsensus(options: ConsensusOptions): Promise<Sequenc
   const { process, node, voters, lanes, segmentBytes, mustExist, witness } = options;
   const disk = options.disk.mount(process);
   const directory = 'consensus/g0';
-  const shared = { disk, label: labelOf(node), mustExist, timers: process.timers };
+  const shared = {
+    disk,
+    label: labelOf(node),
+    mustExist,
+    clock: process.clock,
+    timers: process.timers,
+  };
   const hardStates = await openHardState({ ...shared, directory });
   const log = await openSegmentedLog({
     ...shared,

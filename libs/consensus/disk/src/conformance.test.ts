@@ -8,6 +8,7 @@ import {
   ManualTimers,
   MemoryDisk,
   MemoryKeyring,
+  stoppedClock,
 } from '@kvstore/testing';
 import { openHardState } from './hard-state-file.ts';
 import { NodeDisk } from './node-disk.ts';
@@ -26,16 +27,30 @@ diskConformance('NodeDisk', temporaryDisk);
 for (const segmentBytes of [32 * 1024, 64 * 1024]) {
   logStoreConformance(`SegmentedLog of ${segmentBytes}-byte segments on NodeDisk`, async () => {
     const { disk, dispose } = await temporaryDisk();
-    const options = { disk, directory: 'log', label, timers, segmentBytes };
+    const options = { disk, directory: 'log', label, clock: stoppedClock, timers, segmentBytes };
     return { open: () => openSegmentedLog(options), dispose };
   });
 }
 logStoreConformance('SegmentedLog on MemoryDisk', async () => {
-  const options = { disk: new MemoryDisk(), directory: 'log', label, timers, segmentBytes: 32768 };
+  const options = {
+    disk: new MemoryDisk(),
+    directory: 'log',
+    label,
+    clock: stoppedClock,
+    timers,
+    segmentBytes: 32768,
+  };
   return { open: () => openSegmentedLog(options) };
 });
 logStoreConformance('SegmentedLog with encryption on MemoryDisk', async () => {
-  const options = { disk: new MemoryDisk(), directory: 'log', label, timers, segmentBytes: 32768 };
+  const options = {
+    disk: new MemoryDisk(),
+    directory: 'log',
+    label,
+    clock: stoppedClock,
+    timers,
+    segmentBytes: 32768,
+  };
   return {
     open: async () => {
       const log = await openSegmentedLog({ ...options, keyring: new MemoryKeyring() });

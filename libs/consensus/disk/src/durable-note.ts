@@ -11,37 +11,45 @@
  * The note names a record only after that record was synced, so it is never ahead of the log. But
  * the note may lag, because it is written at most every 20 ms. Writing it more often would be
  * expensive: even without a sync, each write costs half as much as a synced write to the log.
+ *
+ * A timer is set only for a sequence number that has to wait, so a lone append needs none.
  */
 import { ByteReader, ByteWriter, crc32c, DecodeError, DiskError } from '@kvstore/std';
-import type { Disk, DiskFile, Timer, Timers } from '@kvstore/std';
+import type { Clock, Disk, DiskFile, Timer, Timers } from '@kvstore/std';
 import { joinPath } from './slot-file.ts';
 
 const DURABLE_NOTE_FILE = 'durable-note';
 const NOTE_BYTES = 12;
 const PERIOD_MS = 20;
 
+interface NoteTime {
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
 export class DurableNote {
   /** The sequence number that the file held when it was opened, or 0 if it was missing or damaged. */
   readonly recoveredSequence: number;
   readonly #file: DiskFile | undefined;
-  readonly #timers: Timers;
+  readonly #time: NoteTime;
   readonly #onError: (error: unknown) => void;
   #latestSequence = 0;
   #writtenSequence = 0;
   #writing: Promise<void> | undefined;
-  /** Throttle timer, started with each write. No other write begins until it fires. */
+  #lastWriteAtMs = Number.NEGATIVE_INFINITY;
+  /** Set while the latest sequence number waits for the end of the period. */
   #throttle: Timer | undefined;
   #isClosed = false;
 
   private constructor(
     file: DiskFile | undefined,
     recoveredSequence: number,
-    timers: Timers,
+    time: NoteTime,
     onError: (error: unknown) => void,
   ) {
     this.#file = file;
     this.recoveredSequence = recoveredSequence;
-    this.#timers = timers;
+    this.#time = time;
     this.#onError = onError;
   }
 
@@ -49,17 +57,17 @@ export class DurableNote {
   static async open(
     disk: Disk,
     directory: string,
-    timers: Timers,
+    time: NoteTime,
     onError: (error: unknown) => void,
   ): Promise<DurableNote> {
     const path = joinPath(directory, DURABLE_NOTE_FILE);
     const exists = (await disk.list(directory)).includes(DURABLE_NOTE_FILE);
     try {
       const file = exists ? await disk.open(path) : await disk.create(path);
-      return new DurableNote(file, decodeNote(await file.read(0, NOTE_BYTES)), timers, onError);
+      return new DurableNote(file, decodeNote(await file.read(0, NOTE_BYTES)), time, onError);
     } catch (error) {
       if (error instanceof DiskError && error.code === 'DISK_FULL') {
-        return new DurableNote(undefined, 0, timers, onError);
+        return new DurableNote(undefined, 0, time, onError);
       }
       throw error;
     }
@@ -94,14 +102,20 @@ export class DurableNote {
   #maybeWrite(): void {
     if (this.#isClosed || this.#file === undefined || this.#writing !== undefined) return;
     if (this.#writtenSequence === this.#latestSequence) return;
-    this.#throttle = this.#timers.after(PERIOD_MS, () => {
+    const file = this.#file;
+    const waitMs = this.#lastWriteAtMs + PERIOD_MS - this.#time.clock.monotonicMs();
+    if (waitMs <= 0) {
+      this.#writing = this.#write(file, this.#latestSequence);
+      return;
+    }
+    this.#throttle = this.#time.timers.after(waitMs, () => {
       this.#throttle = undefined;
-      this.#maybeWrite();
+      this.#writing = this.#write(file, this.#latestSequence);
     });
-    this.#writing = this.#write(this.#file, this.#latestSequence);
   }
 
   async #write(file: DiskFile, sequence: number): Promise<void> {
+    this.#lastWriteAtMs = this.#time.clock.monotonicMs();
     try {
       await file.write(0, encodeNote(sequence));
     } catch (error) {

@@ -12,6 +12,7 @@ import {
   makeEntries,
   ManualTimers,
   MemoryDisk,
+  stoppedClock,
 } from '@kvstore/testing';
 import { openSegmentedLog } from './open-segmented-log.ts';
 import type { SegmentedLog } from './segmented-log.ts';
@@ -26,7 +27,15 @@ function open(
   mustExist = false,
   timers = new ManualTimers(),
 ): Promise<SegmentedLog> {
-  const options = { disk, directory: 'log', label, timers, segmentBytes: SEGMENT_BYTES, mustExist };
+  const options = {
+    disk,
+    directory: 'log',
+    label,
+    clock: stoppedClock,
+    timers,
+    segmentBytes: SEGMENT_BYTES,
+    mustExist,
+  };
   return openSegmentedLog(options);
 }
 
@@ -302,6 +311,7 @@ describe('the tail of a log that crashed before its mark was written', () => {
         disk: image,
         directory: 'log',
         label: 'c/g0',
+        clock: stoppedClock,
         timers: new ManualTimers(),
         segmentBytes: SEGMENT_BYTES,
         onTornTail: (lastIndex) => {

@@ -20,6 +20,7 @@ import {
   MemoryKeyring,
   some,
   UNSYNCED_FATES,
+  stoppedClock,
 } from '@kvstore/testing';
 import { openSegmentedLog } from './open-segmented-log.ts';
 import type { SegmentedLog } from './segmented-log.ts';
@@ -35,7 +36,14 @@ afterEach(() => {
 });
 
 async function open(disk: Disk, timers = new ManualTimers()): Promise<SegmentedLog> {
-  const options = { disk, directory: 'log', label: 'c/g0', timers, segmentBytes: SEGMENT_BYTES };
+  const options = {
+    disk,
+    directory: 'log',
+    label: 'c/g0',
+    clock: stoppedClock,
+    timers,
+    segmentBytes: SEGMENT_BYTES,
+  };
   const log = await openSegmentedLog({ ...options, keyring });
   if (keyring !== undefined) await log.encrypt();
   return log;

@@ -9,6 +9,7 @@ import {
   ManualTimers,
   MemoryDisk,
   MemoryKeyring,
+  stoppedClock,
 } from '@kvstore/testing';
 import { RECORD_HEADER_BYTES, recordBytes } from './log-record.ts';
 import { openSegmentedLog } from './open-segmented-log.ts';
@@ -27,7 +28,14 @@ function open(
   more: Partial<SegmentedLogOptions> = {},
 ): Promise<SegmentedLog> {
   const fixed = { directory: 'log', label: 'c/g0', segmentBytes: SEGMENT_BYTES };
-  return openSegmentedLog({ ...fixed, disk, keyring, timers: new ManualTimers(), ...more });
+  return openSegmentedLog({
+    ...fixed,
+    disk,
+    keyring,
+    clock: stoppedClock,
+    timers: new ManualTimers(),
+    ...more,
+  });
 }
 
 async function openEncrypted(disk: Disk, keyring = new MemoryKeyring('a')): Promise<SegmentedLog> {

@@ -16,6 +16,7 @@ import {
   MemoryDisk,
   some,
   UNSYNCED_FATES,
+  stoppedClock,
 } from '@kvstore/testing';
 import { openSegmentedLog } from './open-segmented-log.ts';
 import type { SegmentedLog } from './segmented-log.ts';
@@ -33,6 +34,7 @@ function open(disk: Disk, onDamage?: (error: LogError) => Promise<void>): Promis
     disk,
     directory: 'log',
     label: 'c/g0',
+    clock: stoppedClock,
     timers: new ManualTimers(),
     segmentBytes: 8 * 1024,
     mustExist: true,
@@ -145,7 +147,14 @@ test('touches nothing when its caller does not agree', async () => {
 test('files of another group are refused, even if the caller accepts damage', async () => {
   const disk = await written();
   const timers = new ManualTimers();
-  const options = { disk, directory: 'log', label: 'c/g1', timers, onDamage: agree };
+  const options = {
+    disk,
+    directory: 'log',
+    label: 'c/g1',
+    clock: stoppedClock,
+    timers,
+    onDamage: agree,
+  };
   await expect(openSegmentedLog(options)).rejects.toMatchObject({ code: 'LOG_FOREIGN' });
 });
 

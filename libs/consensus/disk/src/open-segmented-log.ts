@@ -50,7 +50,7 @@ export async function openSegmentedLog(options: SegmentedLogOptions): Promise<Se
     openFiles.push(base);
     // The durable note is a second file that holds the number of the last durable record. Unlike
     // the mark, it is written without fsync, so it can be updated more often.
-    const note = await DurableNote.open(disk, directory, options.timers, (error) => fail(error));
+    const note = await DurableNote.open(disk, directory, options, (error) => fail(error));
     openFiles.push(note);
     const log = await recover({ ...options, segmentBytes }, { mark, base, note }, keys, damage);
     fail = (error) => log.fail(error);

@@ -12,6 +12,7 @@ import {
   ManualTimers,
   MemoryDisk,
   stallSyncs,
+  stoppedClock,
 } from '@kvstore/testing';
 import type { DiskOperation } from '@kvstore/testing';
 import { openSegmentedLog } from './open-segmented-log.ts';
@@ -24,7 +25,14 @@ const none = logIndex(0);
 const ALL = Number.MAX_SAFE_INTEGER;
 
 function open(disk: Disk, timers = new ManualTimers()): Promise<SegmentedLog> {
-  const options = { disk, directory: 'log', label: 'c/g0', timers, segmentBytes: SEGMENT_BYTES };
+  const options = {
+    disk,
+    directory: 'log',
+    label: 'c/g0',
+    clock: stoppedClock,
+    timers,
+    segmentBytes: SEGMENT_BYTES,
+  };
   return openSegmentedLog(options);
 }
 
@@ -288,7 +296,13 @@ describe('a full disk', () => {
     const image = memory.crashImage(new SeededRandom(1), { unsynced: 'lost' });
     const options = { directory: 'log', label: 'c/g0', segmentBytes: SEGMENT_BYTES };
     const timers = new ManualTimers();
-    const log = await openSegmentedLog({ ...options, timers, disk: image, mustExist: true });
+    const log = await openSegmentedLog({
+      ...options,
+      clock: stoppedClock,
+      timers,
+      disk: image,
+      mustExist: true,
+    });
     expect(log.recovered.last.index).toBe(0);
     await log.close();
   });
@@ -302,7 +316,13 @@ describe('a full disk', () => {
     const image = killed.crashImage(new SeededRandom(1), { unsynced: 'lost' });
     const options = { directory: 'log', label: 'c/g0', segmentBytes: SEGMENT_BYTES };
     const timers = new ManualTimers();
-    const log = await openSegmentedLog({ ...options, timers, disk: image, mustExist: true });
+    const log = await openSegmentedLog({
+      ...options,
+      clock: stoppedClock,
+      timers,
+      disk: image,
+      mustExist: true,
+    });
     await log.close();
   });
 
@@ -452,6 +472,7 @@ describe('segments', () => {
         disk,
         directory: 'log',
         label: 'c',
+        clock: stoppedClock,
         timers,
         segmentBytes,
       });
@@ -569,6 +590,7 @@ test('a long read takes each record from the disk once', async () => {
     disk,
     directory: 'log',
     label: 'c/g0',
+    clock: stoppedClock,
     timers,
     segmentBytes,
   });

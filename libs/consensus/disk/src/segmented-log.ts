@@ -30,7 +30,7 @@
  */
 import type { DataKey, Keyring, EncryptionUsage, WrappedKey } from '@kvstore/encryption';
 import { assert, crash, DiskError, logIndex } from '@kvstore/std';
-import type { Chain, Disk, DiskFile, LogIndex, Term, Timer, Timers } from '@kvstore/std';
+import type { Chain, Clock, Disk, DiskFile, LogIndex, Term, Timer, Timers } from '@kvstore/std';
 import { TermSpans } from '@kvstore/raft';
 import type { Entry, LogBase } from '@kvstore/raft';
 import { LogError } from '@kvstore/sequencer';
@@ -62,6 +62,7 @@ export interface SegmentedLogOptions extends DamageHandlers {
    * Names the cluster and the Raft group. Files with another label are refused. At most 255 bytes.
    */
   readonly label: string;
+  readonly clock: Clock;
   readonly timers: Timers;
   /** Size of new segment files, a multiple of 4,096. Default 16 MiB. */
   readonly segmentBytes?: number;
