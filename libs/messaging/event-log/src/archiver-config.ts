@@ -12,7 +12,7 @@ export interface ArchiverConfig {
   readonly lingerMs: number;
   /**
    * When a new entry wakes the idle archiver, it waits this long for further entries to send in the
-   * same message.
+   * same message. This also replaces `lingerMs` under a light load.
    */
   readonly idlePauseMs: number;
   /** Limit for the entries of one message. */

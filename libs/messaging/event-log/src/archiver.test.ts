@@ -2,9 +2,9 @@
  * Runs the archiver against a real JetStream, and checks what is in the streams after each kind of
  * failure.
  */
-import { eventually, NatsServer, Stopwatch, TcpProxy } from '@kvstore/testing';
+import { eventually, NatsServer, realTimers, Stopwatch, TcpProxy } from '@kvstore/testing';
 import { FrameKind, SenderRole } from '@kvstore/contract';
-import { logIndex, term } from '@kvstore/std';
+import { logIndex, term, type Timers } from '@kvstore/std';
 import { sealMessage } from './archive-message.ts';
 import { inspectStream } from './inspection.ts';
 import { CLUSTER, framesOf, GROUP, Harness, TestLog } from './log-archive.test-support.ts';
@@ -54,6 +54,30 @@ describe('with JetStream', () => {
     expect(largest).toBeLessThan(512 * 1024);
     expect(messages.length).toBeLessThan(60);
     expect(messages.flat()).toHaveLength(log.entries.length);
+  });
+
+  test.each([
+    ['a few bytes', 'idlePauseMs', 1],
+    ['a backlog that ends with a small message', 'lingerMs', 3],
+  ] as const)('the pause after %s is %s', async (_, expected, count) => {
+    const config = { ...NO_INSPECTION, lingerMs: 7, idlePauseMs: 9, messageBytesMax: 40_000 };
+    const log = new TestLog();
+    const leader = log.elect();
+    log.append(count, 30_000);
+    const pauses: { delayMs: number; archived: number }[] = [];
+    const timers: Timers = {
+      ...realTimers,
+      after(delayMs, callback) {
+        pauses.push({ delayMs, archived: archivedIndex() });
+        return realTimers.after(delayMs, callback);
+      },
+    };
+    let archivedIndex = (): number => 0;
+    const running = await harness.archive(leader, { config, timers });
+    archivedIndex = () => running.archiver.status().archivedIndex;
+    await harness.level(running, log);
+    const firstPause = pauses.find(({ archived }) => archived === log.lastIndex);
+    expect(firstPause?.delayMs).toBe(config[expected]);
   });
 
   test('a new leader continues where the previous one stopped', async () => {

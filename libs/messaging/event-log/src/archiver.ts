@@ -97,6 +97,9 @@ const NO_PAUSE = 0;
  */
 const MESSAGE_OVERHEAD_BYTES = 512;
 
+/** If less than this was committed during a pause, the next pause is the longer one. */
+const LIGHT_LOAD_BYTES = 64 * 1024;
+
 const STOP_MS_MAX = 1_000;
 
 export class Archiver {
@@ -130,6 +133,8 @@ export class Archiver {
   /** The configured size of a stream, or less while the disk is short of space. */
   #streamBytesMax: number;
   #consecutiveFailures = 0;
+  /** What was appended since the archive was last up to date. */
+  #bytesSincePause = 0;
   #loop: Promise<void> | undefined;
   #stopped = false;
   #endPause: (() => void) | undefined;
@@ -405,7 +410,7 @@ export class Archiver {
     if (hasMessages && stream.masterKey !== masterKey) {
       return this.#requestNextEpochAt(tenure, stream.epoch, stream.next);
     }
-    const { messageBytesMax, lingerMs } = this.#config;
+    const { messageBytesMax, lingerMs, idlePauseMs } = this.#config;
     const beganAtMs = this.#nowMs();
     const readEntries =
       stream.next > state.commitIndex ? [] : await source.read(stream.next, messageBytesMax);
@@ -434,9 +439,13 @@ export class Archiver {
     const bytes = stream.bytes + frame.length + MESSAGE_OVERHEAD_BYTES;
     tenure.stream = { ...stream, sequence: sequence + 1, next, bytes, masterKey };
     source.retainFrom(next);
-    // If committed entries are left over, continue as soon as the rate limit allows. Otherwise wait
-    // for `lingerMs`, so that under load new entries fill a whole message.
-    return last.index < state.commitIndex ? this.#throttleMs(frame.length, beganAtMs) : lingerMs;
+    // If committed entries are left over, continue as soon as the rate limit allows. Otherwise
+    // pause, so that new entries fill the next message.
+    this.#bytesSincePause += frame.length;
+    if (last.index < state.commitIndex) return this.#throttleMs(frame.length, beganAtMs);
+    const isLightLoad = this.#bytesSincePause < LIGHT_LOAD_BYTES;
+    this.#bytesSincePause = 0;
+    return isLightLoad ? idlePauseMs : lingerMs;
   }
 
   /**
