@@ -74,6 +74,13 @@ describe('beacons', () => {
     ]);
   });
 
+  test('go out with every second announcement under load, and never by their timer', async () => {
+    const scene = new Scene();
+    scene.time.every(30, () => (scene.applied += 1));
+    const beacons = await scene.pass(900, 100, 0);
+    expect(beacons.map(([atMs]) => atMs)).toEqual([0, 200, 400, 600, 800]);
+  });
+
   test('are sent soon after the leader was woken, and for a storage that looks for a snapshot', async () => {
     const scene = new Scene();
     scene.beacons.onLeaderAnnouncement(1_000);
@@ -88,13 +95,13 @@ describe('beacons', () => {
     expect(await scene.pass(100)).toEqual([[2_400, 1]]);
   });
 
-  test('report changes with the next announcement, four times a second at most', async () => {
+  test('report changes with the next announcement, but not within 150 ms of the last beacon', async () => {
     const scene = new Scene();
     await scene.pass(1_000, 1_000);
     scene.applied = 2;
     expect(await scene.pass(100, 50)).toEqual([[1_050, 2]]);
     scene.applied = 3;
-    expect(await scene.pass(500, 50)).toEqual([[1_300, 3]]);
+    expect(await scene.pass(500, 50)).toEqual([[1_200, 3]]);
   });
 
   test('continue without a leader, and report changes unprompted', async () => {

@@ -31,8 +31,14 @@ export interface BeaconsOptions {
   readonly onError: (error: unknown) => void;
 }
 
-/** The minimum interval between two beacons with changes. */
+/** The interval between two beacons with changes, unless an announcement comes first. */
 const CHANGED_INTERVAL_MS = 250;
+/**
+ * An announcement sends a changed beacon this much before it is due. That is the interval of
+ * announcements under load, so one always comes before the timer. The beacons of all storages then
+ * leave together, while their receivers are awake.
+ */
+const ANNOUNCEMENT_LEAD_MS = 100;
 /**
  * Replaces `CHANGED_INTERVAL_MS` while expiry is behind: more keys have expired than one entry can
  * remove, and each beacon prompts the leader to append another entry.
@@ -76,7 +82,8 @@ export class Beacons {
   /** Called for each announcement. `restMs` is how long the leader will rest, or 0. */
   onLeaderAnnouncement(restMs: number): void {
     this.#restsUntilMs = this.#options.clock.monotonicMs() + restMs;
-    this.#publishIfDue(restMs > 0 ? RESTING_INTERVAL_MS : UNCHANGED_INTERVAL_MS);
+    const unchangedMs = restMs > 0 ? RESTING_INTERVAL_MS : UNCHANGED_INTERVAL_MS;
+    this.#publishIfDue(unchangedMs, ANNOUNCEMENT_LEAD_MS);
   }
 
   /**
@@ -121,12 +128,13 @@ export class Beacons {
 
   /**
    * Publishes a beacon if the last one is `unchangedMs` old. A changed state is published earlier,
-   * from `#changeDueMs` on.
+   * from `leadMs` before `#changeDueMs` on.
    */
-  #publishIfDue(unchangedMs: number): void {
+  #publishIfDue(unchangedMs: number, leadMs = 0): void {
     // Add a millisecond, because timers may fire that much early.
     const nowMs = this.#options.clock.monotonicMs() + 1;
-    const isChangeDue = nowMs >= this.#changeDueMs && this.#summary() !== this.#lastSummary;
+    const isChangeDue =
+      nowMs + leadMs >= this.#changeDueMs && this.#summary() !== this.#lastSummary;
     if (isChangeDue || nowMs >= this.#sentAtMs + unchangedMs) this.publish();
     this.#scheduleNextBeacon();
   }
