@@ -51,8 +51,11 @@ const requests = {
 /** Followers keep working after the answer is sent, and that work belongs to the sample. */
 async function untilApplied(): Promise<void> {
   const applied = () =>
-    cluster.nodes.map((node) => cluster.member(node).replica.status().appliedIndex);
-  await eventually('all have applied it', () => new Set(applied()).size === 1);
+    cluster.nodes.flatMap((node) => {
+      const { replica, sequencer } = cluster.member(node);
+      return [replica.statusWithSessions().appliedIndex, sequencer.status().durableIndex];
+    });
+  await eventually('all have stored and applied it', () => new Set(applied()).size === 1);
 }
 
 test.each([

@@ -34,6 +34,7 @@ beforeEach(async () => {
   client = cluster.client();
   await eventually('the cluster serves', () => client.notReadyReason === undefined);
   await write(30);
+  await eventually('all have applied the writes', areEqual);
 });
 afterEach(async () => {
   await cluster.stopAll();

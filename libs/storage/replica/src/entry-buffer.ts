@@ -26,6 +26,10 @@ export class EntryBuffer {
     this.#bytesMax = bytesMax;
   }
 
+  get isEmpty(): boolean {
+    return this.#entries.size === 0;
+  }
+
   add(pending: PendingEntry): void {
     const { index, body } = pending.entry;
     if (this.#entries.has(index)) return;

@@ -81,6 +81,7 @@ import type { Served } from './served.ts';
 import { SessionNames } from './session-names.ts';
 import { SnapshotSender } from './snapshot-sender.ts';
 import { NoMajorityError } from './standing.ts';
+import { UnawaitedEntries } from './unawaited-entries.ts';
 import { type AwaitedPosition, Waiters } from './waiters.ts';
 
 const REPORTED_SESSIONS_MAX = 1_024;
@@ -126,6 +127,7 @@ export class Replica {
   /** The reads and outcome queries that wait until an index is applied or a revision is reached. */
   readonly #waiters: Waiters;
   readonly #buffer: EntryBuffer;
+  readonly #unawaited: UnawaitedEntries;
   /** Spreads the applying of entries over event-loop turns, so that the thread is not blocked for long. */
   readonly #pace: EntryPace;
   #pulledOutcomes = new PulledOutcomes();
@@ -173,6 +175,7 @@ export class Replica {
     const { lanes, store, clock, timers, incarnation } = options;
     this.#options = options;
     this.#buffer = new EntryBuffer(options.aheadBytesMax);
+    this.#unawaited = new UnawaitedEntries(options.node);
     this.#pace = new EntryPace(options.store, clock, timers, () => this.#applyBuffered());
     this.#clusterTag = options.clusterTag;
     this.#frames = new FrameCodec({
@@ -282,17 +285,18 @@ export class Replica {
   start(): void {
     const { lanes, node, store } = this.#options;
     const { data, control } = lanes;
-    const ownSubject = (operation: StorageOperation): string =>
-      this.#subjects.storage(node, operation);
+    const serve = (operation: StorageOperation, handler: (message: BusMessage) => void) =>
+      data.subscribe(this.#subjects.storage(node, operation), (message) => {
+        this.#applyUnawaited();
+        handler(message);
+      });
     this.#subscriptions.push(
       data.subscribe(this.#subjects.live, (m) => this.#onLive(m)),
       control.subscribe(this.#subjects.announcement, (m) => this.#onAnnouncement(m)),
       control.subscribe(this.#subjects.beacon, (m) => this.#onBeacon(m)),
-      data.subscribe(ownSubject(StorageOperation.read), (m) => this.#readServer.onRead(m)),
-      data.subscribe(ownSubject(StorageOperation.outcomes), (m) =>
-        this.#readServer.onOutcomesQuery(m),
-      ),
-      data.subscribe(ownSubject(StorageOperation.snapshot), (m) => this.#onStorageRequest(m)),
+      serve(StorageOperation.read, (m) => this.#readServer.onRead(m)),
+      serve(StorageOperation.outcomes, (m) => this.#readServer.onOutcomesQuery(m)),
+      serve(StorageOperation.snapshot, (m) => this.#onStorageRequest(m)),
     );
     this.#beacons.start();
     this.#started = true;
@@ -397,10 +401,11 @@ export class Replica {
   }
 
   /**
-   * Returns the status. It includes the live sessions while the feature level can still rise,
+   * Answers a status request. The status includes the live sessions while the feature level can still rise,
    * because the level may rise only if the gateway of every live session supports the new level.
    */
   statusWithSessions(): StorageStatus {
+    this.#applyUnawaited();
     const status = this.status();
     if (!this.#isServing || this.#stateMachine.featureLevel >= FEATURE_LEVEL) return status;
     try {
@@ -434,9 +439,13 @@ export class Replica {
     if (frame === undefined) return;
     const live = frame.body;
     if (!this.#isFromOwnCluster(live.clusterTag)) return;
+    const isHeld = this.#holdIfUnawaited(live);
+    if (!isHeld) this.#applyUnawaited();
     const { applied } = this.#options.store;
-    if (frame.sender.name === this.#options.node && live.entry.index <= applied.index + 1)
-      this.#catchUp.recordFed();
+    const isGapless = isHeld || live.entry.index <= applied.index + 1;
+    if (frame.sender.name === this.#options.node && isGapless) this.#catchUp.recordFed();
+    // Applying the held entries may have fenced this replica.
+    if (isHeld || !this.#acceptsEntries) return;
     if (live.entry.index <= applied.index) {
       // The entry is applied already, perhaps because it was pulled before this live message
       // arrived. If so, send the outcomes that were kept for lack of routes.
@@ -454,6 +463,21 @@ export class Replica {
       this.#applyBuffered();
       this.#catchUp.ensureAppliedUpTo(live.entry.index);
     }
+  }
+
+  /** Holds the entry unless something here waits for it. Returns whether it does. */
+  #holdIfUnawaited(live: PendingEntry): boolean {
+    // `#catchUp` would pull an entry that is announced and not applied.
+    const isAnnounced = live.entry.index <= (this.#lastAnnouncement?.commitIndex ?? 0);
+    if (isAnnounced || !this.#isServing || !this.#waiters.isEmpty || !this.#buffer.isEmpty)
+      return false;
+    return this.#unawaited.tryAdd(live, this.#options.store.applied.index);
+  }
+
+  #applyUnawaited(): void {
+    if (this.#unawaited.isEmpty) return;
+    for (const pending of this.#unawaited.takeAll()) this.#buffer.add(pending);
+    this.#applyBuffered();
   }
 
   #onAnnouncement(message: BusMessage): void {
@@ -476,6 +500,7 @@ export class Replica {
       return this.#onForeignAnnouncement(announcement, leader, nowMs);
     this.#hasForeignData = false;
     this.#lastAnnouncementAtMs = nowMs;
+    this.#applyUnawaited();
     const { applied } = this.#options.store;
     this.#lastAnnouncement = announcement;
     this.#catchUp.recordArchiveEpoch(announcement.epoch);

@@ -34,6 +34,10 @@ export class Waiters {
     this.#timers = timers;
   }
 
+  get isEmpty(): boolean {
+    return this.#waiting.length === 0;
+  }
+
   /** Returns false, and never calls `done`, if there are too many waiters. */
   add(awaited: AwaitedPosition, waitMs: number, done: (reached: boolean) => void): boolean {
     const max = awaited.revision > 0 ? REVISION_WAITERS_MAX : WAITERS_MAX;

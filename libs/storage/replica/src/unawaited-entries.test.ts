@@ -1,0 +1,161 @@
+/** When a replica applies the live entries whose outcomes come from another storage. */
+import { setImmediate as turn } from 'node:timers/promises';
+import { MemoryBus } from '@kvstore/bus';
+import {
+  encodeAnnouncement,
+  encodeEntryBody,
+  encodeLive,
+  encodeOutcomesQuery,
+  FrameCodec,
+  FrameKind,
+  type LogEntry,
+  Subjects,
+} from '@kvstore/contract';
+import { APPLY_FEATURES } from '@kvstore/features/apply';
+import { logIndex, logTimeMs, type NodeId, nodeId, term } from '@kvstore/std';
+import { makeEntries, MemoryReplicaStore, VirtualTime } from '@kvstore/testing';
+import { Replica } from './replica.ts';
+import { UnawaitedEntries } from './unawaited-entries.ts';
+
+const [own, other] = [nodeId('node-1'), nodeId('node-2')];
+const identity = { cluster: 'test', group: 'g0', secret: new Uint8Array(32).fill(1) };
+const subjects = new Subjects('test', 'g0');
+const clusterTag = 1;
+const frames = new FrameCodec({
+  ...identity,
+  sender: { role: 'consensus', name: other, incarnation: 1 },
+});
+const gateway = new FrameCodec({
+  ...identity,
+  sender: { role: 'gateway', name: 'gateway', incarnation: 1 },
+});
+const body = encodeEntryBody({ stamp: logTimeMs(1), epoch: 0 }, []);
+const log = makeEntries(undefined, 1, [body, body, body, body]);
+const entryAt = (index: number): LogEntry => log[index - 1]!;
+const routesTo = (homes: readonly NodeId[]) => homes.map((home) => ({ home, gateway: 'gateway' }));
+
+test('only consecutive entries of 16 KiB in all are held', () => {
+  const unawaited = new UnawaitedEntries(own);
+  const tryAdd = (index: number, bytes: number): boolean => {
+    const entry = { ...entryAt(index), body: new Uint8Array(bytes) };
+    return unawaited.tryAdd({ entry, routes: routesTo([other]) }, logIndex(0));
+  };
+  expect([tryAdd(2, 1), tryAdd(1, 8_192), tryAdd(1, 1), tryAdd(3, 1)]).toEqual([
+    false,
+    true,
+    false,
+    false,
+  ]);
+  expect([tryAdd(2, 8_193), tryAdd(2, 8_192)]).toEqual([false, true]);
+  expect(unawaited.takeAll().map(({ entry }) => entry.index)).toEqual([1, 2]);
+  expect(tryAdd(1, 16_384)).toBe(true);
+});
+
+describe('a replica', () => {
+  let bus: MemoryBus;
+  let replica: Replica;
+  const applied = (): number => replica.status().appliedIndex;
+
+  async function live(index: number, homes: readonly NodeId[] = [other]): Promise<void> {
+    const encoded = encodeLive({ clusterTag, entry: entryAt(index), routes: routesTo(homes) });
+    bus.publish(subjects.live, frames.seal(FrameKind.live, term(1), encoded));
+    await turn();
+  }
+
+  async function announce(index: number): Promise<void> {
+    const none = logIndex(0);
+    const encoded = encodeAnnouncement({
+      clusterTag,
+      commitIndex: logIndex(index),
+      chain: entryAt(index).chain,
+      cutPoint: none,
+      flushTo: none,
+      epoch: 0,
+      archiveFrom: none,
+      restMs: 0,
+      members: [own, other],
+    });
+    bus.publish(subjects.announcement, frames.seal(FrameKind.announcement, term(1), encoded));
+    await turn();
+  }
+
+  async function askForOutcomes(minIndex: number): Promise<void> {
+    const query = encodeOutcomesQuery({ session: 1, minIndex: logIndex(minIndex), batches: [1] });
+    const frame = gateway.seal(FrameKind.outcomesQuery, term(1), query);
+    bus.publish(subjects.storage(own, 'outcomes'), frame);
+    await turn();
+  }
+
+  beforeEach(async () => {
+    const time = new VirtualTime();
+    bus = new MemoryBus();
+    replica = new Replica({
+      features: APPLY_FEATURES,
+      ...identity,
+      node: own,
+      incarnation: 1,
+      clusterTag,
+      consensusNodes: [own, other],
+      lanes: { data: bus, control: bus },
+      store: new MemoryReplicaStore(),
+      clock: time,
+      timers: time,
+      onFatal: (error) => {
+        throw error;
+      },
+    });
+    replica.start();
+    await live(1);
+    await live(2);
+  });
+
+  afterEach(async () => {
+    await replica.stop();
+    await bus.close();
+  });
+
+  test('applies the entries of other homes with the next announcement', async () => {
+    expect(applied()).toBe(0);
+    await announce(1);
+    expect(applied()).toBe(2);
+  });
+
+  test.each(['read', 'outcomes', 'snapshot'] as const)(
+    'applies them when a request arrives on %s',
+    async (operation) => {
+      bus.publish(subjects.storage(own, operation), new Uint8Array(0));
+      await turn();
+      expect(applied()).toBe(2);
+    },
+  );
+
+  test.each([
+    ['of which it is a home', [other, own]],
+    ['without routes', []],
+  ])('applies them with an entry %s', async (_, homes) => {
+    await live(3, homes);
+    expect(applied()).toBe(3);
+  });
+
+  test('applies them for a status request', () => {
+    expect(replica.statusWithSessions().appliedIndex).toBe(2);
+  });
+
+  test('holds no entry for which a request waits', async () => {
+    await askForOutcomes(3);
+    await live(3);
+    expect(applied()).toBe(3);
+  });
+
+  test('holds no entry that its announcement has overtaken', async () => {
+    await announce(3);
+    await live(3);
+    expect(applied()).toBe(3);
+  });
+
+  test('holds no entry that closes a gap', async () => {
+    await live(4);
+    await live(3);
+    expect(applied()).toBe(4);
+  });
+});
