@@ -398,6 +398,7 @@ export class Sequencer {
       clock,
       timers,
       members: () => this.#members.all,
+      appendsHeldUntilMs: () => this.#outgoing.heldUntilMs,
       notify: (follower, notice) => {
         this.#outgoing.flushTo(follower, notice.lastIndex);
         this.#wire.sendCommitNotice(follower, notice);

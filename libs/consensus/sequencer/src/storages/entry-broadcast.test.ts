@@ -13,6 +13,7 @@ let far: number[];
 let notices: string[];
 /** The followers to which Raft has sent all entries. */
 let current: NodeId[];
+let appendsHeldUntilMs: number;
 
 function live(index: number, routes: readonly OutcomeRoute[] = [own], bytes = 100): void {
   const body = new Uint8Array(bytes);
@@ -25,6 +26,7 @@ function live(index: number, routes: readonly OutcomeRoute[] = [own], bytes = 10
 beforeEach(() => {
   time = new VirtualTime();
   [far, notices, current] = [[], [], [n2, n3]];
+  appendsHeldUntilMs = Number.NEGATIVE_INFINITY;
   entryBroadcast = new EntryBroadcast({
     node: n1,
     gateway: 'gateway-1',
@@ -32,6 +34,7 @@ beforeEach(() => {
     clock: time,
     timers: time,
     members: () => [n1, n2, n3],
+    appendsHeldUntilMs: () => appendsHeldUntilMs,
     notify: (to, { firstIndex, lastIndex }) => notices.push(`${to} ${firstIndex}-${lastIndex}`),
     broadcast: ({ index }) => far.push(index),
   });
@@ -49,6 +52,23 @@ test('an entry after a pause is sent at once, and the following ones are batched
   time.goTo(time.nowMs + 4);
   live(4);
   expect(far).toEqual([1, 2, 3, 4]);
+});
+
+test('an entry after a pause waits for its held append, unless a reader or a write needs it', () => {
+  const liveAfterPause = (index: number, routes?: readonly OutcomeRoute[]): void => {
+    time.goTo(time.nowMs + 50);
+    appendsHeldUntilMs = time.nowMs + 4;
+    live(index, routes);
+  };
+  liveAfterPause(1);
+  expect(far).toEqual([]);
+  time.goTo(appendsHeldUntilMs);
+  expect(far).toEqual([1]);
+  liveAfterPause(2, [{ home: n2, gateway: 'gateway-2' }]);
+  expect(far).toEqual([1, 2]);
+  entryBroadcast.onReadersReported(n2);
+  liveAfterPause(3);
+  expect(far).toEqual([1, 2, 3]);
 });
 
 test('entries wait longer while no other storage has readers', () => {

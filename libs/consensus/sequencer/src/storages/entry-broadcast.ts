@@ -7,8 +7,9 @@
  *
  * Entries are buffered for a pause of a few milliseconds, because every message wakes two threads
  * at a follower, which takes longer than applying one entry. The pause is short while a storage
- * reports that it is being read, and longer otherwise. The pause counts from the last flush, so an
- * entry after a quiet period is not delayed.
+ * reports that it is being read, and longer otherwise. The pause counts from the last flush. So an
+ * entry after a quiet period is not delayed for readers. Without readers, it waits as long as its
+ * append to the spare followers does (`quorum-first.ts`), and both share a wake-up.
  *
  * Invariants
  *   1. Buffering never delays an entry that a gateway waits for. An entry with a gateway's writes
@@ -41,6 +42,8 @@ export interface EntryBroadcastOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly members: () => readonly NodeId[];
+  /** When the appends that are held for spare followers will be sent. In the past if there are none. */
+  readonly appendsHeldUntilMs: () => number;
   readonly notify: (follower: NodeId, notice: Omit<CommitNotice, 'clusterTag'>) => void;
   readonly broadcast: (entry: LogEntry, routes: readonly OutcomeRoute[]) => void;
 }
@@ -77,8 +80,7 @@ export class EntryBroadcast {
     this.#buffered.push({ entry, routes });
     this.#bufferedBytes += entry.body.length;
     const nowMs = clock.monotonicMs();
-    const pauseMs = nowMs < this.#hasReadersUntilMs ? READERS_PAUSE_MS : NO_READERS_PAUSE_MS;
-    const dueMs = this.#flushedAtMs + pauseMs;
+    const dueMs = this.#dueMs(nowMs);
     if (dueMs <= nowMs || this.#bufferedBytes > BUFFERED_BYTES_MAX) return this.flush();
     if (this.#buffered.length === 1) this.#flushAlarm.set(dueMs);
     // Each route names the home storage of a gateway that has writes in this entry. These storages
@@ -143,6 +145,13 @@ export class EntryBroadcast {
     this.#bufferedBytes = 0;
     this.#notifiedCounts.clear();
     this.#flushedAtMs = clock.monotonicMs();
+  }
+
+  #dueMs(nowMs: number): number {
+    if (nowMs < this.#hasReadersUntilMs) return this.#flushedAtMs + READERS_PAUSE_MS;
+    const pauseEndsAtMs = this.#flushedAtMs + NO_READERS_PAUSE_MS;
+    const isAfterQuietPeriod = this.#buffered.length === 1 && pauseEndsAtMs <= nowMs;
+    return isAfterQuietPeriod ? this.#options.appendsHeldUntilMs() : pauseEndsAtMs;
   }
 
   /** Whether the follower can pass this entry to its storage from its own log (invariant 2). */

@@ -72,7 +72,7 @@ async function start({ thirdHasStorage = true, tailBytesMax = 1 << 20 } = {}): P
   for (const indexes of [...near, far]) indexes.length = 0;
 }
 
-/** No time passes, so all but the first entry are held back. */
+/** No time passes. The first entry goes out with the second, and the third is held back. */
 async function commitThree(): Promise<number[]> {
   const indexes: number[] = [];
   while (indexes.length < 3) {
@@ -113,7 +113,7 @@ test.each<[string, () => unknown]>([
 ])('every storage has the entries from its own consensus as soon as %s', async (_, act) => {
   await start();
   const indexes = await commitThree();
-  expect(near[2]).toEqual(indexes.slice(0, 1));
+  expect(near[2]).toEqual(indexes.slice(0, 2));
   await act();
   await pass(0);
   expect(near).toEqual([indexes, indexes, indexes]);

@@ -88,7 +88,9 @@ test('the follower that answered first gets each append, the other one several t
   time.goTo(time.nowMs + 50);
   time.goTo(time.nowMs + 50);
   write(6);
-  expect(taken()).toEqual(['n3 5', 'n2 6', 'n3 6']);
+  expect(taken()).toEqual(['n3 5', 'n2 6']);
+  time.goTo(time.nowMs + 2);
+  expect(taken()).toEqual(['n3 6']);
 });
 
 test('a heartbeat goes to the other follower only if the answer is late, or with a tick', () => {
@@ -174,4 +176,66 @@ test.each([
   // An alarm may be a millisecond early.
   expect(time.nowMs - beganAtMs).toBeGreaterThanOrEqual(waitedMs - 1);
   expect(time.nowMs - beganAtMs).toBeLessThanOrEqual(waitedMs);
+});
+
+describe('an append after a pause', () => {
+  /** Writes after a pause, and lets `first` answer after `responseMs`. Returns what was sent at once. */
+  function loneWrite(index: number, first: NodeId, responseMs = 0, pauseMs = 50): string[] {
+    time.goTo(time.nowMs + pauseMs);
+    taken();
+    write(index);
+    const atOnce = taken();
+    time.goTo(time.nowMs + responseMs);
+    accept(first, index);
+    return atOnce;
+  }
+
+  beforeEach(() => {
+    loneWrite(1, n2);
+    loneWrite(2, n2);
+  });
+
+  test('reaches the other follower after the quorum, and without its answer too', () => {
+    time.goTo(time.nowMs + 50);
+    taken();
+    write(3);
+    expect(taken()).toEqual(['n2 3']);
+    expect(sender.heldUntilMs).toBe(time.nowMs + 2);
+    time.goTo(time.nowMs + 2);
+    expect(taken()).toEqual(['n3 3']);
+    expect(sender.heldUntilMs).toBeLessThan(time.nowMs);
+  });
+
+  test('goes to both followers once a second, so that the faster one takes the lead', () => {
+    expect(loneWrite(3, n2, 0, 999)).toEqual(['n2 3']);
+    expect(loneWrite(4, n3)).toEqual(['n2 4', 'n3 4']);
+    expect(loneWrite(5, n3)).toEqual(['n2 5', 'n3 5']);
+    expect(loneWrite(6, n3)).toEqual(['n3 6']);
+  });
+
+  test('is not held while the quorum is slow', () => {
+    for (let index = 3; index < 8; index++) loneWrite(index, n2, 15);
+    expect(loneWrite(8, n2)).toEqual(['n2 8', 'n3 8']);
+  });
+
+  test('is not held for a follower at which a write waits', () => {
+    sender.expedite(n3);
+    expect(loneWrite(3, n2)).toEqual(['n2 3', 'n3 3']);
+  });
+
+  test('is not postponed by that of another spare follower', () => {
+    const n5 = nodeId('n5');
+    configure([n1, n2, n3, n4, n5]);
+    for (const index of [3, 4, 5]) {
+      time.goTo(time.nowMs + 50);
+      taken();
+      write(index, index < 5 ? [n2, n3, n4, n5] : [n2, n3, n4]);
+      for (const follower of [n2, n3]) accept(follower, index);
+    }
+    time.goTo(time.nowMs + 1.5);
+    append(n5, 5);
+    expect(taken()).toEqual(['n2 5', 'n3 5']);
+    time.goTo(time.nowMs + 0.5);
+    expect(taken()).toEqual(['n4 5', 'n5 5']);
+  });
 });

@@ -11,16 +11,21 @@
  * buffered append, that time counts from the last append sent to its follower. The count restarts
  * whenever the quorum is seen to have committed all earlier entries.
  *
+ * An append after a pause is unlikely to be joined by others. It is held only until the write has
+ * usually been answered (`loneHoldMs`), so that the spare followers do not compete with that write
+ * for the CPU.
+ *
  * For Raft this is a network that delays messages and loses heartbeats, so safety does not depend on it.
  *
  * Invariants
- *   1. Appends reach the wire in order and completely. The first append after an idle period is not
- *      delayed.
+ *   1. Appends reach the wire in order and completely.
  *   2. A message waits for at most `HOLD_MS_MAX`. A heartbeat, or an entry that is not committed,
  *      waits for at most `HOLD_RESPONSE_TIME_FACTOR` times the average response time. This bounds the delay
  *      when a fast follower stops answering, because another follower then answers first and takes
  *      its place.
  *   3. No message is delayed if it is for a learner, or while the configuration is joint.
+ *   4. An append after a pause is not delayed if the quorum is slow. Nor is one in every
+ *      `RACE_PERIOD_MS`, so that a spare follower that has become the faster one takes the lead.
  */
 import type { Configuration, Message } from '@kvstore/raft';
 import { Alarm, type Clock, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
@@ -33,6 +38,9 @@ const HOLD_RESPONSE_TIME_FACTOR = 8;
 /** Timers are not accurate below this delay. */
 const HOLD_MS_MIN = 2;
 const HOLD_MS_MAX = 20;
+/** From this average response time on, disks or the network decide the latency, and not the CPU. */
+const SLOW_QUORUM_MS = 5;
+const RACE_PERIOD_MS = 1_000;
 const BUFFERED_BYTES_MAX = 64 * 1024;
 
 export interface QuorumFirstOptions {
@@ -57,6 +65,9 @@ export class QuorumFirst {
    * longer (see `#dueMs`).
    */
   #quorumKeptUpAtMs = Number.NEGATIVE_INFINITY;
+  /** When each spare follower last got an append after a pause without delay (invariant 4). */
+  readonly #racedAtMs = new Map<NodeId, number>();
+  #heldUntilMs = Number.NEGATIVE_INFINITY;
   #configuration: Configuration | undefined;
   /**
    * Appends and heartbeats are ranked separately, because a follower with a slow disk still answers
@@ -74,6 +85,11 @@ export class QuorumFirst {
     this.#heartbeatAlarm = new Alarm(options.clock, options.timers, () =>
       this.#sendBuffered(this.#bufferedHeartbeats),
     );
+  }
+
+  /** When the buffered appends are due. In the past if there are none. */
+  get heldUntilMs(): number {
+    return this.#bufferedAppends.size > 0 ? this.#heldUntilMs : Number.NEGATIVE_INFINITY;
   }
 
   /**
@@ -161,6 +177,7 @@ export class QuorumFirst {
     this.#appendRanking = new Ranking(followers, quorumFollowerCount);
     this.#heartbeatRanking = new Ranking(followers, quorumFollowerCount);
     this.#lastAppendSentAtMs.clear();
+    this.#racedAtMs.clear();
   }
 
   /**
@@ -184,12 +201,18 @@ export class QuorumFirst {
   /** Buffers the append if its follower is spare, the deadline has not passed, and it is small enough. */
   #sendOrBufferAppend(next: Append, nowMs: number): void {
     const { to } = next;
-    const append = this.#mergeWithBuffered(next, nowMs);
-    let dueMs = this.#dueMs(to);
     const isSpare = this.#appendRanking.isSpare(to);
+    const isAfterPause = !this.#bufferedAppends.has(to) && nowMs >= this.#dueMs(to);
+    const append = this.#mergeWithBuffered(next, nowMs);
+    let dueMs = isSpare && isAfterPause ? this.#planLoneAppend(to, nowMs) : this.#dueMs(to);
     if (isSpare && nowMs < dueMs && bytesOf(append) <= BUFFERED_BYTES_MAX) {
       // One alarm serves all followers, so set it to the earliest deadline.
-      for (const other of this.#bufferedAppends.keys()) dueMs = Math.min(dueMs, this.#dueMs(other));
+      for (const other of this.#bufferedAppends.keys()) {
+        const otherDueMs = this.#dueMs(other);
+        // The deadline of a lone append is known only to the alarm.
+        dueMs = Math.min(dueMs, otherDueMs > nowMs ? otherDueMs : this.#heldUntilMs);
+      }
+      this.#heldUntilMs = dueMs;
       this.#appendAlarm.set(dueMs);
       this.#bufferedAppends.set(to, append);
       return;
@@ -197,6 +220,16 @@ export class QuorumFirst {
     if (!isSpare && append.entries.length > 0)
       this.#appendRanking.recordRequest(lastIndexOf(append), nowMs);
     this.#transmit(append);
+  }
+
+  /** Returns the deadline of an append that follows a pause, for a spare follower (invariant 4). */
+  #planLoneAppend(follower: NodeId, nowMs: number): number {
+    const isExpedited = !this.#lastAppendSentAtMs.has(follower);
+    const racedAtMs = this.#racedAtMs.get(follower) ?? Number.NEGATIVE_INFINITY;
+    if (!isExpedited && nowMs - racedAtMs < RACE_PERIOD_MS)
+      return nowMs + this.#appendRanking.loneHoldMs;
+    this.#racedAtMs.set(follower, nowMs);
+    return nowMs;
   }
 
   /**
@@ -249,6 +282,15 @@ class Ranking {
       Math.max(HOLD_RESPONSE_TIME_FACTOR * this.#averageResponseMs, HOLD_MS_MIN),
       HOLD_MS_MAX,
     );
+  }
+
+  /**
+   * How long an append after a pause may be buffered. The way from the commit to the client takes
+   * about as long as the quorum does. Never more than `holdMs`.
+   */
+  get loneHoldMs(): number {
+    if (this.#averageResponseMs >= SLOW_QUORUM_MS) return 0;
+    return Math.min(2 * this.#averageResponseMs + HOLD_MS_MIN, this.holdMs);
   }
 
   /** The index or round that a quorum has reached. */
