@@ -183,21 +183,38 @@ function takeField(fields: Fields, field: string, check = checkPrintable): strin
   return scalarText(value, field);
 }
 
+/** A path template, split into text, a placeholder's field, its pattern, text, and so on. */
+const partsByTemplate = new Map<string, readonly string[]>();
+
 /** Fills the placeholders of a path template, such as `{name}` or `{key=**}`, from `fields`. */
 function takePath(fields: Fields, template: string, query: URLSearchParams): string {
-  return template.replaceAll(/\{(\w+)([^}]*)\}/g, (_all, field: string, pattern: string) => {
-    const text = takeField(fields, field, scalarText);
-    if (text === '' && pattern === '') throw invalid(`this operation needs the field ${field}`);
-    if (!isDotSegment(text)) return encodeURIComponent(text);
-    // A URL path cannot hold `.` or `..`, so such a value goes in the query, and its placeholder is
-    // left empty. Only a placeholder with a pattern, such as `=**`, may be empty.
-    if (pattern === '')
-      throw invalid(
-        `this operation has its ${field} in a URL, which cannot hold ${describeValue(text)}`,
-      );
-    query.set(field, text);
-    return '';
-  });
+  const parts = partsByTemplate.get(template) ?? template.split(/\{(\w+)([^}]*)\}/);
+  partsByTemplate.set(template, parts);
+  let path = parts[0] as string;
+  for (let at = 1; at < parts.length; at += 3) {
+    const segment = takeSegment(fields, parts[at] as string, parts[at + 1] as string, query);
+    path += segment + (parts[at + 2] as string);
+  }
+  return path;
+}
+
+function takeSegment(
+  fields: Fields,
+  field: string,
+  pattern: string,
+  query: URLSearchParams,
+): string {
+  const text = takeField(fields, field, scalarText);
+  if (text === '' && pattern === '') throw invalid(`this operation needs the field ${field}`);
+  if (!isDotSegment(text)) return encodeURIComponent(text);
+  // A URL path cannot hold `.` or `..`, so such a value goes in the query, and its placeholder is
+  // left empty. Only a placeholder with a pattern, such as `=**`, may be empty.
+  if (pattern === '')
+    throw invalid(
+      `this operation has its ${field} in a URL, which cannot hold ${describeValue(text)}`,
+    );
+  query.set(field, text);
+  return '';
 }
 
 function takePatchBody(fields: Fields, headers: Record<string, string>): string {
