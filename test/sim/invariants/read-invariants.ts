@@ -4,6 +4,7 @@
  * the gateway sent after the get had arrived. So a rule that is broken shows at once, and not only
  * in the rare run in which it also makes a read stale.
  */
+/// <reference lib="esnext.collection" />
 import {
   clusterTagOf,
   decodeRead,

@@ -5,6 +5,7 @@ import {
   SenderRole,
   TERM_QUERY,
   TERM_REPLY,
+  type TermQuery,
 } from '@kvstore/contract';
 import { nodeId, term } from '@kvstore/std';
 import { Group } from '../sequencer-group.test-support.ts';
@@ -22,7 +23,7 @@ test('every member names its term, and the leader also its index and its voters'
     const frames = new FrameCodec({ ...identity, sender });
     const ask = async (node: string) => {
       const subject = subjects.consensus(nodeId(node), ConsensusOperation.readIndex);
-      const query = frames.wrap(TERM_QUERY, term(0), { to: 'voter' });
+      const query = frames.wrap<TermQuery>(TERM_QUERY, term(0), { to: 'voter' });
       return frames.unwrap(await group.bus.request(subject, query, 60_000), TERM_REPLY)!.body;
     };
     const common = { clusterTag: clusterTagOf(clusterId!), term: leaderTerm };
