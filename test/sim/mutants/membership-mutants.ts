@@ -7,6 +7,12 @@ const inRaft = (file: string, find: string, replace: string): Edit => ({
   replace,
 });
 
+const inQuorum = (find: string, replace: string): Edit => ({
+  file: 'libs/platform/std/src/quorum/joint.ts',
+  find,
+  replace,
+});
+
 export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
   {
     id: 'M22',
@@ -23,8 +29,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     id: 'M17',
     title: 'votes of a joint configuration are counted over the union of its halves',
     edits: [
-      inRaft(
-        'quorum/joint',
+      inQuorum(
         'const incoming = this.#incoming.voteResult(votes);',
         'if (this.#outgoing !== undefined) return new MajorityQuorum(this.voters).voteResult(votes);\n    const incoming = this.#incoming.voteResult(votes);',
       ),
@@ -35,11 +40,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     title: 'commits of a joint configuration ask its new half only',
     options: ['--only', 'members,partition,depose'],
     edits: [
-      inRaft(
-        'quorum/joint',
-        'return Math.min(incoming, this.#outgoing.reached(valueOf));',
-        'return incoming;',
-      ),
+      inQuorum('return Math.min(incoming, this.#outgoing.reached(valueOf));', 'return incoming;'),
     ],
   },
   {
@@ -70,8 +71,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
       ),
       inRaft(
         'candidate',
-        "import type { VoteResult } from './quorum/majority.ts';",
-        "import { JointQuorum } from './quorum/joint.ts';\nimport type { VoteResult } from './quorum/majority.ts';",
+        'export class Candidate {',
+        "import { JointQuorum } from '@kvstore/std';\nexport class Candidate {",
       ),
     ],
   },

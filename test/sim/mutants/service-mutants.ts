@@ -208,26 +208,8 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'libs/consensus/sequencer/src/sequencer.ts',
-        find: '    this.#ticker.wake();\n    for (const answer of answers)',
-        replace: '    for (const answer of answers)',
-      },
-    ],
-  },
-  {
-    id: 'B90',
-    title: 'requests that were held together get the index of the previous round',
-    options: ['--busy-gateways'],
-    edits: [
-      {
-        file: 'libs/consensus/sequencer/src/sequencer.ts',
-        find: 'this.#requestReads(requests',
-        replace:
-          'if (requests.length > 1 && this.granted) for (const { answer } of requests) answer(this.granted); else this.#requestReads(requests',
-      },
-      {
-        file: 'libs/consensus/sequencer/src/sequencer.ts',
-        find: "{ kind: 'granted', index }",
-        replace: "(this.granted = { kind: 'granted', index })",
+        find: '    this.#ticker.wake();\n    if (this.#reads.add(',
+        replace: '    if (this.#reads.add(',
       },
     ],
   },

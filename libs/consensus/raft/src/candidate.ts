@@ -8,8 +8,7 @@
  *      A pre-vote is not stored, so a pre-candidate's own counts at once.
  *   2. Votes are counted against the quorum of the configuration in effect.
  */
-import { term, type NodeId } from '@kvstore/std';
-import type { VoteResult } from './quorum/majority.ts';
+import { term, type NodeId, type VoteResult } from '@kvstore/std';
 import { addressTo, otherVotersOf, type ReplicaState } from './replica-state.ts';
 
 export class Candidate {

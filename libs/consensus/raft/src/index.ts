@@ -139,7 +139,6 @@ export type {
   VoteRequest,
   VoteResponse,
 } from './message.ts';
-export { JointQuorum } from './quorum/joint.ts';
 export type { RaftConfig, RestoredState } from './raft-config.ts';
 export { RaftNode } from './raft-node.ts';
 export type {

@@ -20,7 +20,14 @@
  * torn tail may need the log end of every other voter before an election can succeed. So even a
  * replica that must not campaign sends them, and ignores the responses (`#reportLogEnd`).
  */
-import { assert, assertNever, term as asTerm, type NodeId, type Term } from '@kvstore/std';
+import {
+  assert,
+  assertNever,
+  term as asTerm,
+  type NodeId,
+  type Term,
+  type VoteResult,
+} from '@kvstore/std';
 import { Candidate, requestPreVotes } from './candidate.ts';
 import { answerHeartbeat, rejectStaleAppend, Follower } from './follower.ts';
 import { Leader } from './leader.ts';
@@ -38,7 +45,6 @@ import type {
   VoteRequest,
   VoteResponse,
 } from './message.ts';
-import type { VoteResult } from './quorum/majority.ts';
 import type { DroppedMessages } from './raft-status.ts';
 import { otherVotersOf, type ReplicaState } from './replica-state.ts';
 import { Voter } from './voter.ts';

@@ -4,9 +4,8 @@
  * leader append-only, I5 log matching, I6 leader completeness, I7 state machine safety, I8 a committed entry is durable
  * on a majority, I11 commit by an entry of the leader's own term, I12 match and durability, I19 linearizable reads.
  */
-import type { LogPosition, NodeId } from '@kvstore/std';
+import { JointQuorum, type LogPosition, type NodeId } from '@kvstore/std';
 import type { Configuration, Entry, HardState, Message, Ready } from '../src/index.ts';
-import { JointQuorum } from '../src/quorum/joint.ts';
 import type { DiskLog } from './replica.ts';
 import type { SimulatedReplica } from './replica.ts';
 

@@ -89,3 +89,5 @@ export { type Share, ShareUsage } from './share.ts';
 export { ByteSemaphore, type Permit } from './byte-semaphore.ts';
 export { roughDuration } from './rough-duration.ts';
 export { addressWithoutSecrets } from './address-without-secrets.ts';
+export { JointQuorum } from './quorum/joint.ts';
+export type { VoteResult } from './quorum/majority.ts';

@@ -1,7 +1,6 @@
 import * as fc from 'fast-check';
-import type { NodeId } from '@kvstore/std';
+import { JointQuorum, type NodeId } from '@kvstore/std';
 import { nodeIds } from '../../testdata/replica.ts';
-import { JointQuorum } from '../quorum/joint.ts';
 import { withChanges, leaveJoint, promoteLearners, type Change } from './change.ts';
 import {
   configurationOf,

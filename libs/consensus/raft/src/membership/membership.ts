@@ -22,8 +22,7 @@
  *      published. The cut points of earlier leaders are at most this leader's last index at its
  *      election.
  */
-import { logIndex, type LogIndex, type NodeId } from '@kvstore/std';
-import { JointQuorum } from '../quorum/joint.ts';
+import { logIndex, type LogIndex, type NodeId, JointQuorum } from '@kvstore/std';
 import type { ConfigurationLog } from './configuration-log.ts';
 import {
   replicasOf,

@@ -2,14 +2,8 @@
  * The sequencer's view of the group's members. Tracks two configurations from the Raft core: the
  * one in force (the newest in the log), and the newest one known to be committed.
  */
-import {
-  isJoint,
-  JointQuorum,
-  replicasOf,
-  type Configuration,
-  type ConfigurationAt,
-} from '@kvstore/raft';
-import type { LogIndex, NodeId } from '@kvstore/std';
+import { isJoint, replicasOf, type Configuration, type ConfigurationAt } from '@kvstore/raft';
+import { JointQuorum, type LogIndex, type NodeId } from '@kvstore/std';
 
 const UNKNOWN = Number.NEGATIVE_INFINITY;
 

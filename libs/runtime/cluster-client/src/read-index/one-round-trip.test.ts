@@ -118,7 +118,7 @@ class Gateway {
       minRevision: undefined,
       consistency: { kind },
     };
-    void this.#reader.get(request, 60_000).then(() => (this.served += 1));
+    this.#reader.get(request, 60_000).then(() => (this.served += 1), crash);
     await this.pass(0);
   }
 

@@ -6,8 +6,7 @@
  * all in its term.
  */
 import type { TermReply } from '@kvstore/contract';
-import { JointQuorum } from '@kvstore/raft';
-import type { LogIndex, NodeId } from '@kvstore/std';
+import { JointQuorum, type LogIndex, type NodeId } from '@kvstore/std';
 
 export interface Confirmation {
   readonly index: LogIndex;

@@ -1,5 +1,6 @@
-/** Majorities over one set of voters (thesis 3.4): any two of them share a voter. */
-import { assert, type NodeId } from '@kvstore/std';
+/** Majorities over one set of voters (Raft thesis 3.4): any two of them share a voter. */
+import { assert } from '../assert.ts';
+import type { NodeId } from '../identity.ts';
 
 export type VoteResult = 'won' | 'lost' | 'pending';
 

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
-import { InvariantError, type NodeId } from '@kvstore/std';
-import { nodeIds } from '../../testdata/replica.ts';
+import { InvariantError, type NodeId } from '../index.ts';
+import { nodeIds } from './node-ids.test-support.ts';
 import { MajorityQuorum } from './majority.ts';
 
 const group = fc.integer({ min: 1, max: 9 }).map(nodeIds);

@@ -1,7 +1,7 @@
 /** Quorums of configurations against a naive model: subsets are counted, nothing is sorted. */
 import * as fc from 'fast-check';
-import type { NodeId } from '@kvstore/std';
-import { nodeIds } from '../../testdata/replica.ts';
+import type { NodeId } from '../index.ts';
+import { nodeIds } from './node-ids.test-support.ts';
 import { JointQuorum } from './joint.ts';
 
 const ALL = nodeIds(9);

@@ -1,10 +1,10 @@
 /**
- * The quorum of a configuration (thesis 4.3): a majority of its voters and, while it is joint, also
+ * The quorum of a configuration (Raft thesis 4.3): a majority of its voters and, while it is joint, also
  * a majority of the outgoing voters. These two sets are the halves of the quorum. Each majority is
  * counted by itself, never over the union. A configuration without voters has no quorum: it belongs
  * to a replica that waits to be admitted.
  */
-import type { NodeId } from '@kvstore/std';
+import type { NodeId } from '../identity.ts';
 import { MajorityQuorum, type VoteResult } from './majority.ts';
 
 export class JointQuorum {
