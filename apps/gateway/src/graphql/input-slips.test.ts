@@ -127,10 +127,22 @@ test.each([
   ['String', 'deleteRange(input: {prefix: "a", end: $v})', '', 'ab', 'end'],
   ['String', 'deleteRange(input: {prefix: $v, end: "b"})', '', 'a', 'prefix'],
   ['JSON!', 'patch(input: {key: "a", patch: $v})', '{"a":1}', { a: 1 }, 'patch'],
+  ['JSON!', 'patch(input: {key: "a", patch: $v})', [{ op: 'add' }], {}, 'patch'],
+  ['JSON!', 'patch(input: {key: "a", patch: $v})', 5, { a: [5] }, 'patch'],
   ['JSON!', 'put(input: {key: "a", json: $v})', '{"a":1}', '[draft]', 'json'],
 ])('with a %s, %s refuses %j but not %j', async (type, field, wrong, right, place) => {
   expect(await refusalOf(field, type, wrong)).toContain(`input.${place} `);
   expect(await refusalOf(field, type, right)).toBeUndefined();
+});
+
+test.each(['[1]', 'true', '5'])('the literal %s is refused as a patch', async (literal) => {
+  const field = `patch(input: {key: "a", patch: ${literal}, ttlSeconds: $v})`;
+  expect(await refusalOf(field, 'BigInt', 1)).toContain('input.patch is not an object');
+});
+
+test('a patch may have a member that is named jsonText', async () => {
+  const field = 'patch(input: {key: "a", patch: {jsonText: "text"}, ttlSeconds: $v})';
+  expect(await refusalOf(field, 'BigInt', 1)).toBeUndefined();
 });
 
 test('an optional setting whose variable is unset stays unset', async () => {

@@ -107,6 +107,8 @@ function slipOfValue({ type, by, json, patch }: Input, place: string): Slip {
   if (type === 'ADD' && isMissing(by)) return `${place}.by has no value. Give the amount to add.`;
   if (jsonTextOf(patch).startsWith('"'))
     return `${place}.patch is a string, which would replace the whole value. ${PASS_OBJECT} To store a string, use put.`;
+  if (!isMissing(patch) && !isJsonObject(patch))
+    return `${place}.patch is not an object, and would replace the whole value. Give the members to change, not the operations of a JSON Patch. To replace the value, use put.`;
   if (STRINGIFIED.test(jsonTextOf(json)))
     return `${place}.json is a string that holds JSON. ${PASS_OBJECT} For JSON text, use text instead of json.`;
   return undefined;
@@ -123,6 +125,12 @@ function unsetVariable(input: Input, names: readonly string[], place: string): S
   return name && `the variable of ${place}.${name} is not set. Set it, or leave ${name} out.`;
 }
 
+/** `value` is a literal, or a variable of the type `JSON`. */
+function isJsonObject(value: unknown): boolean {
+  const text = jsonTextOf(value);
+  return text === '' ? typeof value === 'object' && !Array.isArray(value) : text.startsWith('{');
+}
+
 function isMissing(value: unknown): boolean {
   return value === undefined || value === null;
 }
@@ -133,6 +141,8 @@ function isMissing(value: unknown): boolean {
  */
 function jsonTextOf(value: unknown): string {
   if (typeof value === 'string') return JSON.stringify(value);
-  const { jsonText } = (value ?? {}) as Partial<JsonInput>;
+  // An object literal has no prototype, and its members are the user's.
+  if (!(value instanceof Object)) return '';
+  const { jsonText } = value as Partial<JsonInput>;
   return typeof jsonText === 'string' ? jsonText : '';
 }
