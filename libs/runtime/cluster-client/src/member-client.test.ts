@@ -16,7 +16,7 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import { type NodeId, nodeId, term } from '@kvstore/std';
-import { realClock, realTimers } from '@kvstore/testing';
+import { eventually, realClock, realTimers } from '@kvstore/testing';
 import { MemberClient } from './member-client.ts';
 import type { Routing } from './routing.ts';
 
@@ -154,4 +154,13 @@ test('a refusal after the change has started is not conclusive', async () => {
     code: 'COMMIT_UNKNOWN',
     detail: expect.stringContaining('not caught up'),
   });
+});
+
+test('after a leader has removed itself, the list is that of its successor', async () => {
+  const asked = consensus(n1, { ...list(n1), leader: undefined });
+  consensus(n2, list(n2));
+  const answer = client.request(remove, 60_000);
+  await eventually('the former leader has answered', () => asked.length > 0);
+  leader = n2;
+  expect(await answer).toEqual(list(n2));
 });

@@ -38,6 +38,8 @@ type Answer = MemberReply | 'not-sent' | 'no-answer';
 const ATTEMPT_PAUSE_MS = 20;
 /** Timeout of one attempt, in case the leader stops while handling it. */
 const ATTEMPT_MS_MAX = 2_000;
+/** Enough for an election. */
+const SUCCESSOR_MS_MAX = 1_000;
 /** The part of the timeout that is reserved for the reply's transit. */
 const REPLY_MARGIN_MS = 50;
 /** How long the caller is advised to wait after NO_LEADER. */
@@ -97,11 +99,20 @@ export class MemberClient {
     asked: NodeId,
     deadlineMs: number,
   ): Promise<MemberList> {
-    const { leader } = list;
+    const leader = list.leader ?? (await this.#awaitSuccessor(asked, deadlineMs));
     if (leader === asked || leader === undefined) return list;
     const leftMs = deadlineMs - this.#options.clock.monotonicMs();
     const answer = leftMs > 0 ? await this.#ask(leader, { kind: 'list' }, leftMs) : 'not-sent';
     return typeof answer !== 'string' && answer.kind === 'members' ? answer : list;
+  }
+
+  /** A leader that has removed itself knows no successor yet, and nothing about the members' health. */
+  async #awaitSuccessor(former: NodeId, deadlineMs: number): Promise<NodeId | undefined> {
+    const { clock, routing } = this.#options;
+    const endMs = Math.min(deadlineMs - REPLY_MARGIN_MS, clock.monotonicMs() + SUCCESSOR_MS_MAX);
+    while ((routing.leader ?? former) === former && clock.monotonicMs() + ATTEMPT_PAUSE_MS < endMs)
+      await this.#pause(ATTEMPT_PAUSE_MS);
+    return routing.leader;
   }
 
   #ask(leader: NodeId, request: MemberRequest, leftMs: number): Promise<Answer> {
