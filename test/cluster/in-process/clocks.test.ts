@@ -91,15 +91,22 @@ test.each([1, 3])(
   },
 );
 
-test("one wrong clock among three has no effect, even if it is the leader's", async () => {
+// Each case has its own cluster. A leader remembers a wrong clock until that member's next message,
+// so two in quick succession would look like a majority.
+test.each([
+  ["the leader's", 0],
+  ["one follower's", 1],
+  ["the other follower's", 2],
+])('one wrong clock among three has no effect: %s', async (_, place) => {
   const clocks = new Clocks(3);
   const client = await clocks.start();
   await putFor(client, 'before', HOUR);
-  for (const node of clocks.cluster.nodes) {
-    clocks.jump(2 * HOUR, [node]);
-    const { expiresAt } = await putFor(client, 'after', HOUR);
+  const { nodes, leader } = clocks.cluster;
+  const leaderFirst = nodes.toSorted((a, b) => Number(b === leader) - Number(a === leader));
+  clocks.jump(2 * HOUR, [leaderFirst[place]!]);
+  for (const key of ['after', 'later']) {
+    const { expiresAt } = await putFor(client, key, HOUR);
     expect(expiresAt).toBeLessThan(realClock.wallMs() + HOUR + MINUTE);
-    clocks.jump(-2 * HOUR, [node]);
   }
   expect(await kindOf(client, 'before')).toBe('found');
   // Checks notices instead of elections, because a stalling machine causes elections too.
