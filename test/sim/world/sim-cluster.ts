@@ -293,6 +293,7 @@ export class SimCluster {
       home: beside?.id ?? this.#dice.pick(this.nodeIds),
       seed: this.#dice.below(2 ** 32),
       isBusy: this.#options.busyGateways,
+      segmentBytes: this.#options.segmentBytes,
       holdsLevel: this.#options.heldLevel,
       onLinearizableGet: () => this.#witness.linearizableGet(process),
       lease: beside && (() => this.#readLease(beside)),
