@@ -4,7 +4,7 @@
  */
 import type { Operation } from '../systems/dialect.ts';
 import { Operations } from '../systems/dialect.ts';
-import { GRAPHQL_OPERATIONS } from '../systems/graphql-dialect.ts';
+import { GRAPHQL_OPERATIONS, graphqlValues } from '../systems/graphql-dialect.ts';
 import type { System } from '../systems/system.ts';
 import type { Teardown } from '../teardown.ts';
 import { type Caller, checkReceived, grpcCaller, restCaller } from './calls.ts';
@@ -170,7 +170,9 @@ function withGraphql(system: System): System {
   const { dialect } = system;
   const rest = (operation: Operation, key: string) =>
     dialect.graphql?.(operation, key) ?? dialect.rest(operation, key);
-  return { ...system, name: `${system.name}-graphql`, dialect: { ...dialect, rest } };
+  const restValues = (operation: Operation, body: Buffer) =>
+    dialect.graphql === undefined ? dialect.restValues(operation, body) : graphqlValues(body);
+  return { ...system, name: `${system.name}-graphql`, dialect: { ...dialect, rest, restValues } };
 }
 
 function underLease(system: System): System {

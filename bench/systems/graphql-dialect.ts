@@ -13,6 +13,18 @@ export function graphqlRequests(field: ValueField, fillings: readonly Buffer[]) 
   };
 }
 
+/** The value in the answer to a get, or none for a put. Throws for errors, which have the status 200. */
+export function graphqlValues(body: Buffer): readonly Buffer[] {
+  const { data, errors } = JSON.parse(body.toString()) as {
+    readonly data?: { readonly key?: Partial<Record<ValueField, string>> | null };
+    readonly errors?: unknown;
+  };
+  if (errors !== undefined) throw new Error(`GraphQL answered ${JSON.stringify(errors)}`);
+  const { text, value } = data?.key ?? {};
+  if (text !== undefined) return [Buffer.from(text)];
+  return value === undefined ? [] : [Buffer.from(value, 'base64')];
+}
+
 function callOf(operation: Operation, key: string, field: ValueField): object {
   // The same fields that etcd returns for a key.
   const entry = `{ key ${field} version createRevision modRevision }`;
