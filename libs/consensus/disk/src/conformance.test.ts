@@ -24,33 +24,21 @@ const label = 'cluster/g0';
 
 diskConformance('NodeDisk', temporaryDisk);
 
+const logOptions = { directory: 'log', label, clock: stoppedClock, timers, segmentBytes: 32768 };
+
 for (const segmentBytes of [32 * 1024, 64 * 1024]) {
   logStoreConformance(`SegmentedLog of ${segmentBytes}-byte segments on NodeDisk`, async () => {
     const { disk, dispose } = await temporaryDisk();
-    const options = { disk, directory: 'log', label, clock: stoppedClock, timers, segmentBytes };
+    const options = { ...logOptions, disk, segmentBytes };
     return { open: () => openSegmentedLog(options), dispose };
   });
 }
 logStoreConformance('SegmentedLog on MemoryDisk', async () => {
-  const options = {
-    disk: new MemoryDisk(),
-    directory: 'log',
-    label,
-    clock: stoppedClock,
-    timers,
-    segmentBytes: 32768,
-  };
+  const options = { ...logOptions, disk: new MemoryDisk() };
   return { open: () => openSegmentedLog(options) };
 });
 logStoreConformance('SegmentedLog with encryption on MemoryDisk', async () => {
-  const options = {
-    disk: new MemoryDisk(),
-    directory: 'log',
-    label,
-    clock: stoppedClock,
-    timers,
-    segmentBytes: 32768,
-  };
+  const options = { ...logOptions, disk: new MemoryDisk() };
   return {
     open: async () => {
       const log = await openSegmentedLog({ ...options, keyring: new MemoryKeyring() });

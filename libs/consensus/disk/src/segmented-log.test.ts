@@ -24,7 +24,11 @@ const SEGMENT_BYTES = 16 * 1024;
 const none = logIndex(0);
 const ALL = Number.MAX_SAFE_INTEGER;
 
-function open(disk: Disk, timers = new ManualTimers()): Promise<SegmentedLog> {
+function open(
+  disk: Disk,
+  timers = new ManualTimers(),
+  more: { mustExist?: true } = {},
+): Promise<SegmentedLog> {
   const options = {
     disk,
     directory: 'log',
@@ -33,7 +37,7 @@ function open(disk: Disk, timers = new ManualTimers()): Promise<SegmentedLog> {
     timers,
     segmentBytes: SEGMENT_BYTES,
   };
-  return openSegmentedLog(options);
+  return openSegmentedLog({ ...options, ...more });
 }
 
 function entriesOf(lengths: readonly number[], previous?: Entry, inTerm = 1): Entry[] {
@@ -294,15 +298,7 @@ describe('a full disk', () => {
     full.setSpace(SIDE_BYTES + 1_000);
     await open(full);
     const image = memory.crashImage(new SeededRandom(1), { unsynced: 'lost' });
-    const options = { directory: 'log', label: 'c/g0', segmentBytes: SEGMENT_BYTES };
-    const timers = new ManualTimers();
-    const log = await openSegmentedLog({
-      ...options,
-      clock: stoppedClock,
-      timers,
-      disk: image,
-      mustExist: true,
-    });
+    const log = await open(image, new ManualTimers(), { mustExist: true });
     expect(log.recovered.last.index).toBe(0);
     await log.close();
   });
@@ -314,15 +310,7 @@ describe('a full disk', () => {
     const killed = memory.killImage();
     await open(killed);
     const image = killed.crashImage(new SeededRandom(1), { unsynced: 'lost' });
-    const options = { directory: 'log', label: 'c/g0', segmentBytes: SEGMENT_BYTES };
-    const timers = new ManualTimers();
-    const log = await openSegmentedLog({
-      ...options,
-      clock: stoppedClock,
-      timers,
-      disk: image,
-      mustExist: true,
-    });
+    const log = await open(image, new ManualTimers(), { mustExist: true });
     await log.close();
   });
 
