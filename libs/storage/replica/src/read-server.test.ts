@@ -4,6 +4,9 @@ import {
   decodeOutcomesFrame,
   decodeReadReply,
   encodeOutcomesQuery,
+  EARLY_READ,
+  EARLY_READ_REPLY,
+  type EarlyReadReply,
   encodeRead,
   FrameCodec,
   FrameKind,
@@ -138,6 +141,20 @@ class Harness {
         if (values.length > 0 && rest.length > 0) this.#arriving.push(() => this.ask(by, rest));
       },
     });
+  }
+
+  askEarly(key: string): EarlyReadReply | undefined {
+    const gateway = codec('gateway');
+    const reads = [{ namespace: 'default', key: encodeUtf8(key), atRevision: undefined }];
+    const batch = { minIndex: logIndex(0), minRevision: revision(0), waitMs: 250, reads };
+    let reply: EarlyReadReply | undefined;
+    this.#server.onRead({
+      subject: 'read',
+      payload: gateway.wrap(EARLY_READ, term(1), batch),
+      isRequest: true,
+      respond: (answer) => (reply = gateway.unwrap(answer, EARLY_READ_REPLY)?.body.body),
+    });
+    return reply;
   }
 
   /** Asks for one key as a gateway of the same thread does. */
@@ -301,4 +318,13 @@ test('an unexpected error fails its read, and not the replica', () => {
   expect(harness.askByValue('missing')?.kind).toBe(AnswerKind.failed);
   expect(harness.askByValue('missing')?.kind).toBe(AnswerKind.notFound);
   expect(harness.failures).toEqual([]);
+});
+
+test('the reply to an early read names the cluster, and the index of the state that was read', () => {
+  expect(new Harness().askEarly('absent')).toMatchObject({
+    status: ReadStatus.served,
+    answers: [{ kind: AnswerKind.notFound }],
+    clusterTag: 7,
+    applied: 2,
+  });
 });
