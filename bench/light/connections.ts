@@ -2,6 +2,7 @@
 import { restSender } from '../load/calls.ts';
 import { openStore } from '../programs/stores.ts';
 import type { RestRequest } from '../systems/dialect.ts';
+import { graphqlData, graphqlValues } from '../systems/graphql-dialect.ts';
 import type { System } from '../systems/system.ts';
 import type { Protocol } from './works.ts';
 
@@ -59,8 +60,8 @@ async function connectHttp(
   }
   return {
     async get(key) {
-      const entry = graphqlData(await send(graphql('get', key))).key;
-      return entry && parse(entry.text);
+      const [value] = graphqlValues(await send(graphql('get', key)));
+      return value && parse(value);
     },
     put: async (key, index) =>
       revisionOf(graphqlData(await send(withValue(graphql('put', key), index))).put),
@@ -73,24 +74,12 @@ function withValue(request: RestRequest, index: number): RestRequest {
   return { ...request, fillings: request.fillings?.slice(index, index + 1) ?? [] };
 }
 
-interface GraphqlData {
-  readonly key?: { readonly text: string } | null;
-  readonly put?: unknown;
-}
-
-/** GraphQL reports errors with status 200. */
-function graphqlData(body: Buffer): GraphqlData {
-  const { data, errors } = parse(body) as { data: GraphqlData; errors?: unknown };
-  if (errors !== undefined) throw new Error(`GraphQL answered ${JSON.stringify(errors)}`);
-  return data;
-}
-
 /** etcd names the revision in a header. Returns NaN if the answer has none. */
 function revisionOf(answer: unknown): number {
   const { revision, header } = answer as { revision?: unknown; header?: { revision?: unknown } };
   return Number(revision ?? header?.revision);
 }
 
-function parse(json: Buffer | string): unknown {
+function parse(json: Buffer): unknown {
   return JSON.parse(json.toString());
 }

@@ -13,14 +13,21 @@ export function graphqlRequests(field: ValueField, fillings: readonly Buffer[]) 
   };
 }
 
-/** The value in the answer to a get, or none for a put. Throws for errors, which have the status 200. */
-export function graphqlValues(body: Buffer): readonly Buffer[] {
-  const { data, errors } = JSON.parse(body.toString()) as {
-    readonly data?: { readonly key?: Partial<Record<ValueField, string>> | null };
-    readonly errors?: unknown;
-  };
+interface GraphqlData {
+  readonly key?: Partial<Record<ValueField, string>> | null;
+  readonly put?: unknown;
+}
+
+/** Throws for errors, which GraphQL reports with status 200. */
+export function graphqlData(body: Buffer): GraphqlData {
+  const { data, errors } = JSON.parse(body.toString()) as { data: GraphqlData; errors?: unknown };
   if (errors !== undefined) throw new Error(`GraphQL answered ${JSON.stringify(errors)}`);
-  const { text, value } = data?.key ?? {};
+  return data;
+}
+
+/** The value in the answer to a get, or none for a put. */
+export function graphqlValues(body: Buffer): readonly Buffer[] {
+  const { text, value } = graphqlData(body).key ?? {};
   if (text !== undefined) return [Buffer.from(text)];
   return value === undefined ? [] : [Buffer.from(value, 'base64')];
 }
