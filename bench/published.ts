@@ -12,8 +12,8 @@ const PUTS = 'rest-put,grpc-put,graphql-put';
 const GETS = 'rest-get,graphql-get,rest-get-1,graphql-get-1';
 /** The first of these, and of `NETWORKS`, is the run with `--short`. */
 const CLUSTERS = [
-  ['services', 'json:2000', `${GETS},rest-put,graphql-put,rest-put-1,graphql-put-1`],
-  ['services', 'json:16000', 'rest-put,mixed'],
+  ['services', 'json:2000', `${GETS},rest-put,graphql-put,rest-put-1,graphql-put-1,mixed`],
+  ['services', 'json:16000', 'rest-put'],
   ['nodes', 'json:128', 'rest-put,rest-get,rest-put-1'],
   ['nodes', 'json:2000', `${PUTS},rest-get,mixed`],
   ['nodes', 'random:2000', PUTS],
