@@ -5,7 +5,7 @@
  *
  * Watches, session reads and frequent eventual reads count as readers. Rare eventual reads do not,
  * because even a status request makes one. Linearizable reads need no report: the leader sends the
- * entries that they need when it answers their read-index request.
+ * entries that they need when it names its index for them.
  *
  * Invariant: a reader is reported immediately, unless there was a report within the last
  * `REPORT_MS`. A new leader immediately gets a report if there were recent readers.
