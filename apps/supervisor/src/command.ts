@@ -24,7 +24,7 @@ import {
   type WaitCommand,
 } from './cli/arguments.ts';
 import type { ClusterDirectory } from './files/cluster-directory.ts';
-import { App, type ClusterState } from './files/cluster-file.ts';
+import { App, type ClusterState, type GatewayEntry } from './files/cluster-file.ts';
 import { clusterCommand } from './cli/cluster-command.ts';
 import { CommandError } from './command-error.ts';
 import {
@@ -86,7 +86,7 @@ async function dispatch(argv: readonly string[], env: Environment): Promise<numb
       await upgrade(command);
       return 0;
     case 'members':
-      process.stdout.write(await listMembers(await createAdminClient(command.dataDir)));
+      process.stdout.write(await listMembers(createAdminClient(command.dataDir)));
       return 0;
     case 'adopt': {
       const { adoptNode } = await import('./commands/adopt.ts');
@@ -162,9 +162,8 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
   ]);
   const state = await requestState(dataDir, { kind: 'status' });
   await requireStatusAccess(state);
-  const { processes, gateways } = state;
-  const services = processes.filter(({ app }) => app !== App.nats);
-  const admin = new AdminClient(gateways);
+  const services = state.processes.filter(({ app }) => app !== App.nats);
+  const admin = createAdminClient(dataDir);
   await upgradeCluster({
     processes: services,
     timeoutMs,
@@ -201,7 +200,7 @@ async function readRunningClusterState(dataDir: string): Promise<ClusterState | 
 async function changeMembers(command: MemberCommand): Promise<void> {
   const { dataDir } = command;
   const actions: MemberCommands = {
-    admin: await createAdminClient(dataDir),
+    admin: createAdminClient(dataDir),
     addNode: async (name, replaces) => {
       const { node } = await sendControlRequest(dataDir, { kind: 'add-node', name, replaces });
       assert(node !== undefined, 'a node was added, and has no name');
@@ -212,7 +211,7 @@ async function changeMembers(command: MemberCommand): Promise<void> {
     },
     removeNode: async (name) =>
       (await sendControlRequest(dataDir, { kind: 'remove-node', name })).data,
-    gateways: async () => (await requestState(dataDir, { kind: 'status' })).gateways,
+    gateways: () => requestGateways(dataDir),
     untilReady: async (node) => {
       const { waitUntilReady } = await import('./commands/wait.ts');
       const request = { names: [node], timeoutMs: RESTART_TIMEOUT_MS };
@@ -250,8 +249,7 @@ async function changeGateways(command: GatewayCommand): Promise<void> {
     notifyGatewayAdded: async (name) => {
       await sendControlRequest(dataDir, { kind: 'gateway-added', name });
     },
-    gateways: async () =>
-      (await requestState(dataDir, { kind: 'status' })).gateways.map(({ name }) => name),
+    gateways: () => requestGateways(dataDir),
     removeGateway: async (name) => {
       await sendControlRequest(dataDir, { kind: 'remove-gateway', name });
     },
@@ -261,8 +259,12 @@ async function changeGateways(command: GatewayCommand): Promise<void> {
   else await removeGateway(actions, command.name);
 }
 
-async function createAdminClient(dataDir: string): Promise<AdminClient> {
-  return new AdminClient((await requestState(dataDir, { kind: 'status' })).gateways);
+function createAdminClient(dataDir: string): AdminClient {
+  return new AdminClient(() => requestGateways(dataDir));
+}
+
+async function requestGateways(dataDir: string): Promise<readonly GatewayEntry[]> {
+  return (await requestState(dataDir, { kind: 'status' })).gateways;
 }
 
 /** Sends the request, and returns the resulting cluster state. */

@@ -4,7 +4,11 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { GatewayEntry } from '../files/cluster-file.ts';
-import { askGateway, type GatewayTarget } from '../commands/gateway-request.ts';
+import {
+  askGateway,
+  type GatewayTarget,
+  takenGatewayPortReason,
+} from '../commands/gateway-request.ts';
 
 const POLL_MS = 100;
 const REQUEST_TIMEOUT_MS = 2_000;
@@ -21,23 +25,25 @@ export class Readiness {
     return [...namesByReason].map(([why, names]) => `${names.join(', ')}: ${why}`);
   }
 
-  /** Resolves when all gateways have been ready, or no longer exist; rejects when aborted. */
+  /**
+   * Resolves when all gateways have been ready, or no longer exist; rejects when aborted. `current`
+   * returns a gateway with the present holder of its port, or undefined if it was removed.
+   */
   async untilReady(
     gateways: readonly GatewayEntry[],
-    exists: (name: string) => boolean,
+    current: (name: string) => GatewayEntry | undefined,
     signal: AbortSignal,
   ): Promise<void> {
     for (const { name } of gateways) this.#notReadyReasons.set(name, 'does not answer');
-    await Promise.all(gateways.map((gateway) => this.#poll(gateway, exists, signal)));
+    await Promise.all(gateways.map(({ name }) => this.#poll(name, current, signal)));
   }
 
   async #poll(
-    gateway: GatewayEntry,
-    exists: (name: string) => boolean,
+    name: string,
+    current: (name: string) => GatewayEntry | undefined,
     signal: AbortSignal,
   ): Promise<void> {
-    const { name } = gateway;
-    while (exists(name)) {
+    for (let gateway = current(name); gateway !== undefined; gateway = current(name)) {
       const why = await fetchNotReadyReason(gateway);
       signal.throwIfAborted();
       if (why === undefined) break;
@@ -55,7 +61,7 @@ export async function fetchNotReadyReason(gateway: GatewayTarget): Promise<strin
     path: '/readyz',
     timeoutMs: REQUEST_TIMEOUT_MS,
   });
-  if (answer === undefined) return 'does not answer';
+  if (answer === undefined) return takenGatewayPortReason([gateway]) ?? 'does not answer';
   const { status, body } = answer;
   return status === 200 ? undefined : (problemDetail(body) ?? `/readyz answers ${status}`);
 }

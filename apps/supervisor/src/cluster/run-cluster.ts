@@ -12,6 +12,7 @@ import { oddFolderNotice, unservedDataWarning } from '@kvstore/config';
 import type { ClusterOptions, Environment } from '../cli/arguments.ts';
 import { banner } from '../cli/banner.ts';
 import { ClusterDirectory } from '../files/cluster-directory.ts';
+import type { GatewayEntry } from '../files/cluster-file.ts';
 import { lockCluster } from '../files/cluster-lock.ts';
 import { CommandError } from '../command-error.ts';
 import { type ControlReply, type ControlRequest, ControlServer } from './control-socket.ts';
@@ -30,6 +31,7 @@ import { Readiness } from './readiness.ts';
 import { RunningCluster } from './running-cluster.ts';
 import { onStopSignals } from '../processes/stop-signals.ts';
 import { type Programs, Supervisor } from '../processes/supervisor.ts';
+import { withPortHolders } from './taken-ports.ts';
 import { planCluster, type ClusterPlan } from './topology.ts';
 
 export interface Terminal {
@@ -40,6 +42,7 @@ export interface Terminal {
 
 const NODES_DEFAULT = 3;
 const NOT_READY_NOTICE_MS = 10_000;
+const PORT_HOLDERS_AGE_MS_MAX = 90;
 
 /**
  * Resolves with the exit code when all processes have exited. Rejects with `CommandError`.
@@ -203,7 +206,7 @@ async function handleRequest(
         await supervisor.renew(request.names);
         break;
       case 'status':
-        break;
+        return { kind: 'done', state: withPortHolders(supervisor.state) };
       default:
         assertNever(request);
     }
@@ -216,6 +219,19 @@ async function handleRequest(
     notice(`${what}: ${syscall === undefined ? stack : message}`);
     return { kind: 'refused', reason: `${what}: ${message}` };
   }
+}
+
+/** The polls of all gateways share one reading of the ports' holders, which takes milliseconds. */
+function gatewayLookup(supervisor: Supervisor): (name: string) => GatewayEntry | undefined {
+  let gateways: readonly GatewayEntry[] = [];
+  let readAt = -Infinity;
+  return (name) => {
+    if (performance.now() - readAt > PORT_HOLDERS_AGE_MS_MAX) {
+      ({ gateways } = withPortHolders(supervisor.state));
+      readAt = performance.now();
+    }
+    return gateways.find((each) => each.name === name);
+  };
 }
 
 interface Announcement {
@@ -250,11 +266,10 @@ async function announceReadiness({
     lastReportedLine = line;
   }, NOT_READY_NOTICE_MS);
   try {
+    await readiness.untilReady(plan.gateways, gatewayLookup(supervisor), signal);
     // A planned gateway may be removed by another command during the wait.
-    const gatewayExists = (name: string): boolean =>
-      supervisor.state.gateways.some((each) => each.name === name);
-    await readiness.untilReady(plan.gateways, gatewayExists, signal);
-    const gateways = plan.gateways.filter(({ name }) => gatewayExists(name));
+    const remaining = new Set(supervisor.state.gateways.map(({ name }) => name));
+    const gateways = plan.gateways.filter(({ name }) => remaining.has(name));
     terminal.print(banner({ ...plan, gateways }, options, (performance.now() - beganAt) / 1000));
   } catch (error) {
     if (!signal.aborted)

@@ -2,6 +2,7 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { freePort } from '@kvstore/testing';
+import type { PortHolder } from '../processes/port-holder.ts';
 import { AdminClient } from './admin-client.ts';
 
 let server: Server;
@@ -31,6 +32,19 @@ test('commands wait for gateways that do not answer, because they may be startin
     code: 'UNAVAILABLE',
     message: 'no gateway of the cluster answers',
   });
+});
+
+test('no request goes to another program on the port of a gateway', async () => {
+  const http = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  let holder: PortHolder = 'other';
+  const client = new AdminClient(async () => [
+    { name: 'gateway-1', http, grpc: '', port_holder: holder },
+  ]);
+  await expect(client.remove('node-1')).rejects.toThrow(
+    `another program listens at ${http}: stop it`,
+  );
+  holder = 'own';
+  await expect(client.remove('node-1')).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
 });
 
 test('an answer that is not JSON is reported with its address', async () => {

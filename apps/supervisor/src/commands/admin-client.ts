@@ -2,7 +2,7 @@
 import { type ClusterStatus, type MembersDocument, type StopVerdict } from '@kvstore/contract';
 import type { GatewayEntry } from '../files/cluster-file.ts';
 import { CommandError } from '../command-error.ts';
-import { askGateway, type GatewayAnswer } from './gateway-request.ts';
+import { askGateway, type GatewayAnswer, takenGatewayPortReason } from './gateway-request.ts';
 
 export type Members = MembersDocument;
 export type Member = Members['members'][number];
@@ -37,10 +37,13 @@ const TIMEOUT_S = 15;
 /** How long a status request waits for an unresponsive process. */
 const STATUS_TIMEOUT_S = 2;
 
-export class AdminClient {
-  readonly #gateways: readonly GatewayEntry[];
+/** A function is called before each request, because a port's holder changes when a gateway restarts. */
+type Gateways = readonly GatewayEntry[] | (() => Promise<readonly GatewayEntry[]>);
 
-  constructor(gateways: readonly GatewayEntry[]) {
+export class AdminClient {
+  readonly #gateways: Gateways;
+
+  constructor(gateways: Gateways) {
     this.#gateways = gateways;
   }
 
@@ -85,7 +88,8 @@ export class AdminClient {
     body?: unknown,
     timeoutS = TIMEOUT_S,
   ): Promise<Answer> {
-    for (const gateway of this.#gateways) {
+    const gateways = typeof this.#gateways === 'function' ? await this.#gateways() : this.#gateways;
+    for (const gateway of gateways) {
       const answer = await askGateway(gateway, {
         method,
         path: `/api/v1/admin/${path}?timeout=${timeoutS}s`,
@@ -94,7 +98,10 @@ export class AdminClient {
       });
       if (answer !== undefined) return answerOf<Answer>(answer, gateway);
     }
-    throw new RefusedRequestError('UNAVAILABLE', 'no gateway of the cluster answers');
+    throw new RefusedRequestError(
+      'UNAVAILABLE',
+      takenGatewayPortReason(gateways) ?? 'no gateway of the cluster answers',
+    );
   }
 }
 

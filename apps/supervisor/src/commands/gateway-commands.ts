@@ -3,7 +3,7 @@
  * result. An interrupted command can be run again.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { ClusterState } from '../files/cluster-file.ts';
+import type { ClusterState, GatewayEntry } from '../files/cluster-file.ts';
 import { CommandError } from '../command-error.ts';
 import { fetchNotReadyReason } from '../cluster/readiness.ts';
 
@@ -18,8 +18,8 @@ export interface GatewayCommands {
   ): Promise<{ readonly name: string; readonly state: ClusterState }>;
   /** Notifies the supervisor that the gateway is ready. */
   notifyGatewayAdded(name: string): Promise<void>;
-  /** The names of all gateways. */
-  gateways(): Promise<readonly string[]>;
+  /** All gateways, with the present holders of their ports. */
+  gateways(): Promise<readonly GatewayEntry[]>;
   /** Asks the supervisor; resolves when the process has exited. */
   removeGateway(name: string): Promise<void>;
   readonly printProgress: (line: string) => void;
@@ -35,9 +35,13 @@ export async function addGateway(
   timeoutMs = READY_MS_MAX,
 ): Promise<void> {
   const { name, state } = await commands.addGateway(requestedName);
-  const gateway = state.gateways.find((each) => each.name === name);
+  const currentGateway = async (): Promise<GatewayEntry> => {
+    const found = (await commands.gateways()).find((each) => each.name === name);
+    if (found === undefined) throw new CommandError(`${name} was removed meanwhile`);
+    return found;
+  };
+  let gateway = await currentGateway();
   const gatewayProcess = state.processes.find((each) => each.name === name);
-  if (gateway === undefined) throw new CommandError(`${name} was removed meanwhile`);
   commands.printProgress(`${name} runs`);
   const deadline = performance.now() + timeoutMs;
   for (;;) {
@@ -49,6 +53,7 @@ export async function addGateway(
       );
     }
     await pause(POLL_MS);
+    gateway = await currentGateway();
   }
   await commands.notifyGatewayAdded(name);
   const { http, grpc, etcd } = gateway;
@@ -58,7 +63,7 @@ export async function addGateway(
 }
 
 export async function removeGateway(commands: GatewayCommands, name: string): Promise<void> {
-  const names = await commands.gateways();
+  const names = (await commands.gateways()).map((each) => each.name);
   // Announce the stop only if it will happen: the supervisor refuses to remove the only gateway.
   if (names.includes(name) && names.length > 1) {
     commands.printProgress(`${name} answers 503 to /readyz, and stops in a few seconds`);

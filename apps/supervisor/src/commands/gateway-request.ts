@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import type { RequestOptions } from 'node:https';
 import { exchange, textAnswer } from '@kvstore/outbound';
 import { decodeLine, parseHttpOrigin, tokensIn } from '@kvstore/std';
+import { takenPortReason } from '../cluster/taken-ports.ts';
 import type { GatewayEntry } from '../files/cluster-file.ts';
 
 export interface GatewayRequest {
@@ -21,11 +22,15 @@ export interface GatewayAnswer {
 
 export type GatewayTarget = Omit<GatewayEntry, 'name' | 'grpc'>;
 
-/** Returns undefined if the request fails, or there is no answer within the timeout. */
+/**
+ * Returns undefined if the request fails, or there is no answer within the timeout. Sends nothing
+ * if the gateway is known not to hold its port, because only another program could answer.
+ */
 export async function askGateway(
   gateway: GatewayTarget,
   { method, path, body, timeoutMs }: GatewayRequest,
 ): Promise<GatewayAnswer | undefined> {
+  if (gateway.port_holder === 'other' || gateway.port_holder === 'none') return undefined;
   const { auth_token_file: tokenFile, cert_file: certFile } = gateway;
   const address = parseHttpOrigin(gateway.http);
   if (address === undefined) return undefined;
@@ -39,6 +44,12 @@ export async function askGateway(
     ({ status, text }) => ({ status, body: text }),
     () => undefined,
   );
+}
+
+/** Cause and remedy, if another program listens on the port of one of the gateways. */
+export function takenGatewayPortReason(gateways: readonly GatewayTarget[]): string | undefined {
+  const taken = gateways.find((each) => each.port_holder === 'other');
+  return taken && takenPortReason(taken.http, '--http-port');
 }
 
 /**

@@ -101,6 +101,32 @@ test('a node is not reported ready unless a gateway confirms it', async () => {
   });
 });
 
+test('a program that has taken the ports is not asked, and is named as the cause', async () => {
+  let requests = 0;
+  server.on('request', () => (requests += 1));
+  state = {
+    ...state,
+    gateways: [{ ...state.gateways[0]!, port_holder: 'other' }],
+    nats: [{ ...state.nats[0]!, port_holder: 'other' }],
+  };
+  const missing = [
+    expect.stringMatching(/^gateway-1: another program listens at http:.*: stop it.*--http-port$/),
+    expect.stringMatching(/^storage-1: another program listens at http:.*--http-port$/),
+    expect.stringMatching(/^nats-1: another program listens at nats:.*--nats-port$/),
+  ];
+  expect(await wait(['gateway-1', 'storage-1', 'nats-1'])).toEqual({ kind: 'late', missing });
+  state = {
+    ...state,
+    processes: [{ ...state.processes[0]!, app: 'node', name: 'node-1', state: 'exited' }],
+    gateways: [{ ...state.gateways[0]!, node: 'node-1' }],
+  };
+  expect(await wait([])).toEqual({
+    kind: 'late',
+    missing: [expect.stringMatching(/^node-1: another program listens/)],
+  });
+  expect(requests).toBe(0);
+});
+
 test('a gateway that requires credentials is not reported as absent', async () => {
   server.removeAllListeners('request');
   server.on('request', (_request, response) => response.writeHead(401).end('{}'));

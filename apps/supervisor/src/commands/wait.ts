@@ -23,8 +23,9 @@ import type { ClusterStatus } from '@kvstore/contract';
 import { CREDENTIALS_HINT } from './admin-client.ts';
 import { App, type ClusterState, type ProcessEntry } from '../files/cluster-file.ts';
 import { CommandError } from '../command-error.ts';
-import { askGateway } from './gateway-request.ts';
+import { askGateway, takenGatewayPortReason } from './gateway-request.ts';
 import { fetchNotReadyReason, problemDetail } from '../cluster/readiness.ts';
+import { takenPortReason } from '../cluster/taken-ports.ts';
 
 export type WaitOutcome =
   | { readonly kind: 'ready' }
@@ -39,6 +40,7 @@ export interface WaitRequest {
 }
 
 const REFUSAL_PREFIX = 'the gateways refuse the status request';
+const NOT_LISTENING = 'does not accept connections';
 const POLL_MS = 100;
 const REQUEST_TIMEOUT_MS = 2_000;
 
@@ -100,6 +102,9 @@ async function notReadyReason(
   status: StatusResult | undefined,
   targetIndexes: Map<string, number>,
 ): Promise<string | undefined> {
+  // This comes first, because it is the cause: a process whose port is taken exits at every start.
+  const takenPort = takenPortReasonOf(entry, state);
+  if (takenPort !== undefined) return `${entry.name}: ${takenPort}`;
   if (entry.state === 'exited') return `${entry.name} is not running`;
   if (status !== undefined && isMember(entry)) {
     const faultInStatus = memberFault(entry, status, targetIndexes);
@@ -110,6 +115,15 @@ async function notReadyReason(
   if (entry.app === App.consensus || entry.app === App.storage) return undefined;
   const fault = await serverFault(entry, state);
   return fault === undefined ? undefined : `${entry.name}: ${fault}`;
+}
+
+function takenPortReasonOf(
+  { name }: ProcessEntry,
+  { gateways, nats }: ClusterState,
+): string | undefined {
+  const server = nats.find((each) => each.name === name);
+  if (server?.port_holder === 'other') return takenPortReason(server.url, '--nats-port');
+  return takenGatewayPortReason(gateways.filter((each) => (each.node ?? each.name) === name));
 }
 
 function isMember({ node }: ProcessEntry): boolean {
@@ -138,13 +152,15 @@ async function serverFault(
     return gateway === undefined ? 'does not exist' : fetchNotReadyReason(gateway);
   }
   // The only remaining kind of process is a nats-server.
-  const { hostname, port } = new URL(nats.find((each) => each.name === name)?.url ?? '');
+  const { url = '', port_holder: holder } = nats.find((each) => each.name === name) ?? {};
+  if (holder === 'none') return NOT_LISTENING;
+  const { hostname, port } = new URL(url);
   const socket = connect({ host: hostname, port: Number(port) });
   try {
     await once(socket, 'connect', { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) });
     return undefined;
   } catch {
-    return 'does not accept connections';
+    return NOT_LISTENING;
   } finally {
     socket.destroy();
   }
@@ -152,7 +168,10 @@ async function serverFault(
 
 /** The Raft group's status from the first gateway that answers, or why there is none. */
 async function fetchGroupStatus({ gateways }: ClusterState): Promise<StatusResult> {
-  let failed: StatusResult = { kind: 'unanswered', why: 'no gateway answers' };
+  let failed: StatusResult = {
+    kind: 'unanswered',
+    why: takenGatewayPortReason(gateways) ?? 'no gateway answers',
+  };
   for (const gateway of gateways) {
     const answer = await askGateway(gateway, {
       method: 'GET',

@@ -13,6 +13,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { decodeText } from '@kvstore/std';
+import type { PortHolder } from '../processes/port-holder.ts';
 
 export const App = {
   consensus: 'consensus',
@@ -55,11 +56,18 @@ export interface GatewayEntry {
   readonly ca_file?: string;
   /** The client certificate that commands present if the gateway requires one. */
   readonly client?: { readonly cert_file: string; readonly key_file: string };
+  /**
+   * Who listens on the HTTP port. Only in the supervisor's reply to `status`, not in the file.
+   * Absent if the system does not tell, or the supervisor is of 0.6.0.
+   */
+  readonly port_holder?: PortHolder;
 }
 
 export interface NatsEntry {
   readonly name: string;
   readonly url: string;
+  /** Who listens on the client port. See `GatewayEntry.port_holder`. */
+  readonly port_holder?: PortHolder;
   readonly pid: number | null;
   readonly log: string;
 }
