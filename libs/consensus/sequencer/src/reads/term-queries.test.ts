@@ -8,8 +8,18 @@ import {
   type TermQuery,
 } from '@kvstore/contract';
 import { nodeId, term } from '@kvstore/std';
-import { Group } from '../sequencer-group.test-support.ts';
+import { eventually, MemoryHardState, MemoryLogStore } from '@kvstore/testing';
+import { Group, n1 } from '../sequencer-group.test-support.ts';
 import { identity, subjects } from '../sequencer.test-support.ts';
+
+const sender = { role: SenderRole.gateway, name: 'gateway-1', incarnation: 1 };
+const frames = new FrameCodec({ ...identity, sender });
+
+async function ask({ bus }: Group, node: string) {
+  const subject = subjects.consensus(nodeId(node), ConsensusOperation.readIndex);
+  const query = frames.wrap<TermQuery>(TERM_QUERY, term(0), { to: 'voter' });
+  return frames.unwrap(await bus.request(subject, query, 60_000), TERM_REPLY)!.body;
+}
 
 test('every member names its term, and the leader also its index and its voters', async () => {
   const group = new Group();
@@ -19,19 +29,29 @@ test('every member names its term, and the leader also its index and its voters'
     const leader = group.leader!;
     const { node: leaderId, commitIndex, clusterId, term: leaderTerm } = leader.status();
     const { voters } = leader.configuration;
-    const sender = { role: SenderRole.gateway, name: 'gateway-1', incarnation: 1 };
-    const frames = new FrameCodec({ ...identity, sender });
-    const ask = async (node: string) => {
-      const subject = subjects.consensus(nodeId(node), ConsensusOperation.readIndex);
-      const query = frames.wrap<TermQuery>(TERM_QUERY, term(0), { to: 'voter' });
-      return frames.unwrap(await group.bus.request(subject, query, 60_000), TERM_REPLY)!.body;
-    };
     const common = { clusterTag: clusterTagOf(clusterId!), term: leaderTerm };
-    const claim = await ask(leaderId);
+    const claim = await ask(group, leaderId);
     expect(claim).toMatchObject({ ...common, unconfirmed: { voters, outgoing: [] } });
     expect(claim.unconfirmed?.index).toBeGreaterThanOrEqual(commitIndex);
     const follower = voters.find((each) => each !== leaderId)!;
-    expect(await ask(follower)).toEqual({ ...common, unconfirmed: undefined });
+    expect(await ask(group, follower)).toEqual({ ...common, unconfirmed: undefined });
+  } finally {
+    await group.stopAll();
+  }
+});
+
+test('a term query does not end the rest of the leader', async () => {
+  const group = new Group({ tickMs: 100 }, { voters: [n1] });
+  await group.start(n1, new MemoryLogStore(), new MemoryHardState());
+  try {
+    await group.commitTo(2);
+    const { sequencer } = group.of(n1);
+    await eventually('the leader rests', () => {
+      group.tell(n1, sequencer.status().commitIndex);
+      return sequencer.isResting;
+    });
+    expect((await ask(group, n1)).unconfirmed).toBeDefined();
+    expect(sequencer.isResting).toBe(true);
   } finally {
     await group.stopAll();
   }
