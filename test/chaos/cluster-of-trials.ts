@@ -5,18 +5,21 @@
 import type { Layout } from '../../apps/supervisor/src/cli/arguments.ts';
 import { SharedSite } from '../faults/shared-site.ts';
 import { keepEvidence } from './evidence.ts';
+import { halfUpgraded } from './half-upgraded.ts';
 import { type Scenario, setupOf } from './scenarios.ts';
 import { runTrial, type TrialReport } from './trial.ts';
 
 export class ClusterOfTrials {
   readonly #evidence: string;
   readonly #layout: Layout;
+  readonly #isMixed: boolean;
   readonly #shared = new SharedSite();
 
   /** The evidence of trials that failed or were too slow is kept below `evidence`. */
-  constructor(evidence: string, layout: Layout = 'services') {
+  constructor(evidence: string, layout: Layout = 'services', isMixed = false) {
     this.#evidence = evidence;
     this.#layout = layout;
+    this.#isMixed = isMixed;
   }
 
   /** If the trial broke something, `failure` in the result describes it. */
@@ -25,7 +28,8 @@ export class ClusterOfTrials {
     trial: number,
     seed: number,
   ): Promise<{ readonly report: TrialReport; readonly failure: string | undefined }> {
-    const site = await this.#shared.with(setupOf(scenario, this.#layout));
+    const setup = setupOf(scenario, this.#layout);
+    const site = await this.#shared.with(this.#isMixed ? halfUpgraded(setup) : setup);
     const report = await runTrial({ site, scenario, trial, seed });
     const isBroken = report.violations.length > 0;
     const { gapMsMax, stallMsMax = Infinity } = scenario.bounds;

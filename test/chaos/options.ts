@@ -15,6 +15,8 @@ export interface ChaosOptions {
   readonly out: string | undefined;
   /** The same values as for `npm run cluster`. */
   readonly layout: Layout;
+  /** Whether the cluster is halfway through an upgrade from the last release. */
+  readonly isMixed: boolean;
 }
 
 export interface ModelOptions {
@@ -23,20 +25,23 @@ export interface ModelOptions {
   readonly packageFolder: string | undefined;
   /** A seeded bug to build into the checkout's code. */
   readonly mutant: ProductMutant | undefined;
+  /** Whether each seed begins with the last release, and upgrades it under load. */
+  readonly upgrades: boolean;
   readonly out: string | undefined;
 }
 
 const TEXT = { type: 'string' } as const;
+const FLAG = { type: 'boolean', default: false } as const;
 const SEED_DEFAULT = 1;
 const USAGE = [
-  'usage: npm run chaos -- [--trials N] [--only NAME] [--seed S] [--out DIR] [--layout services|nodes]',
-  '       npm run chaos -- model SEED|FIRST-LAST… [--package DIR | --mutant ID] [--out DIR]',
+  'usage: npm run chaos -- [--trials N] [--only NAME] [--seed S] [--out DIR] [--layout services|nodes] [--mixed]',
+  '       npm run chaos -- model SEED|FIRST-LAST… [--package DIR | --mutant ID | --upgrade] [--out DIR]',
 ].join('\n');
 
 /** Throws `UsageError`. */
 export function parseChaosOptions(args: readonly string[]): ChaosOptions {
-  const options = { trials: TEXT, only: TEXT, seed: TEXT, out: TEXT, layout: TEXT };
-  const { trials, only, seed, out, layout = 'services' } = parse({ args, options }).values;
+  const options = { trials: TEXT, only: TEXT, seed: TEXT, out: TEXT, layout: TEXT, mixed: FLAG };
+  const { trials, only, seed, out, layout = 'services', mixed } = parse({ args, options }).values;
   if (layout !== 'services' && layout !== 'nodes') {
     throw new UsageError(`--layout takes services or nodes, not "${layout}"\n${USAGE}`);
   }
@@ -46,21 +51,20 @@ export function parseChaosOptions(args: readonly string[]): ChaosOptions {
     seed: seed === undefined ? SEED_DEFAULT : wholeNumber('--seed', seed),
     out,
     layout,
+    isMixed: mixed,
   };
 }
 
 /** Parses the words after `model`. Throws `UsageError`. */
 export function parseModelOptions(args: readonly string[]): ModelOptions {
-  const options = { package: TEXT, mutant: TEXT, out: TEXT };
+  const options = { package: TEXT, mutant: TEXT, upgrade: FLAG, out: TEXT };
   const { values, positionals } = parse({ args, options, allowPositionals: true });
   if (positionals.length === 0) throw new UsageError(`name the seeds, such as 1-10\n${USAGE}`);
-  const { package: packageFolder, mutant: id, out } = values;
-  if (packageFolder !== undefined && id !== undefined)
-    throw new UsageError(
-      `--mutant changes the checkout's code, so it excludes --package\n${USAGE}`,
-    );
+  const { package: packageFolder, mutant: id, upgrade: upgrades, out } = values;
+  if ([packageFolder, id, upgrades].filter(Boolean).length > 1)
+    throw new UsageError(`give only one of --package, --mutant and --upgrade\n${USAGE}`);
   const mutant = id === undefined ? undefined : mutantOf(id);
-  return { seeds: positionals.flatMap(seedsOf), packageFolder, mutant, out };
+  return { seeds: positionals.flatMap(seedsOf), packageFolder, mutant, upgrades, out };
 }
 
 function mutantOf(id: string): ProductMutant {

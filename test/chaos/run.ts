@@ -1,6 +1,6 @@
 /**
- * `npm run chaos -- [--trials N] [--only NAME] [--seed S] [--out DIR] [--layout L]`: every
- * scenario, or those whose name begins with NAME. Prints a table on stdout, and writes report.json
+ * `npm run chaos -- [--trials N] [--only NAME] [--seed S] [--out DIR] [--layout L] [--mixed]`:
+ * every scenario, or those whose name begins with NAME. Prints a table on stdout, and writes report.json
  * and the evidence of failed trials to DIR. The exit code is 1 after any violation or missed bound.
  *
  * `npm run chaos -- model SEEDS…` runs the model of the whole product instead.
@@ -14,7 +14,7 @@ import { killLeftovers } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { ClusterOfTrials } from './cluster-of-trials.ts';
 import { mutatedProduct } from './model/mutants/mutated-product.ts';
-import { CHECKOUT, installedProduct, type Product } from './model/product.ts';
+import { CHECKOUT, installedProduct, type Product, upgradedProduct } from './model/product.ts';
 import { describeSeed } from './model/report.ts';
 import { runModel } from './model/seed-run.ts';
 import {
@@ -63,7 +63,8 @@ function reportDirectory(given: string | undefined): string {
   return directory;
 }
 
-async function productOf({ packageFolder, mutant }: ModelOptions): Promise<Product> {
+async function productOf({ packageFolder, mutant, upgrades }: ModelOptions): Promise<Product> {
+  if (upgrades) return upgradedProduct();
   if (packageFolder !== undefined) return installedProduct(resolve(packageFolder));
   if (mutant === undefined) return CHECKOUT;
   const folder = temporaryDirectory();
@@ -88,7 +89,7 @@ async function runSeeds(options: ModelOptions): Promise<void> {
 
 async function runScenarios(options: ChaosOptions): Promise<void> {
   const directory = reportDirectory(options.out);
-  const trials = new ClusterOfTrials(directory, options.layout);
+  const trials = new ClusterOfTrials(directory, options.layout, options.isMixed);
   const results: ScenarioResult[] = [];
   out(tableHead());
   try {

@@ -31,6 +31,7 @@ export type Release = keyof typeof RELEASED_LEVELS;
 
 /** The only release whose programs are kept, and the only one that may run beside this version. */
 export const NEWEST_RELEASE = 'b06a07b4' satisfies Release;
+export const NEWEST_VERSION = '0.6.0';
 export const NEWEST_LEVEL = RELEASED_LEVELS[NEWEST_RELEASE];
 /** Releases that have the definitions of `every-definition.ts`, audit files, regions and a recorded GraphQL schema. */
 export const RELEASES_WITH_DEFINITIONS = [

@@ -3,13 +3,17 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { KvClient } from '@kvstore/client';
+import { NEWEST_VERSION, releasedPackage } from '../../releases/fixtures.ts';
 import { root } from '../../support/node-process.ts';
 
 export interface Product {
   /** The folder with the programs of the server. */
   readonly build: string;
   readonly Client: typeof KvClient;
+  /** Callers use only what this version has. */
   readonly version: string;
+  /** Whether the servers are upgraded to the checkout under load, in place of the seed's outage. */
+  readonly isUpgraded?: boolean;
 }
 
 export const CHECKOUT: Product = {
@@ -17,6 +21,11 @@ export const CHECKOUT: Product = {
   Client: KvClient,
   version: versionOf(root),
 };
+
+/** The servers of the last release, with the client of the checkout. */
+export function upgradedProduct(): Product {
+  return { build: releasedPackage(), Client: KvClient, version: NEWEST_VERSION, isUpgraded: true };
+}
 
 export const CLIENT_ENTRY = 'dist/library/src/index.mjs';
 

@@ -30,7 +30,8 @@ import { diceOf } from './seed-dice.ts';
 import { Administrator, REQUESTS_PER_SECOND, type Snapshot } from './store/administrator.ts';
 import { age, fill } from './store/ageing.ts';
 import { startCluster } from './store/cluster.ts';
-import type { Deployment } from './store/deployment.ts';
+import { type Deployment, FAULT_MS } from './store/deployment.ts';
+import { UPGRADE } from './store/outages.ts';
 import { FaultyProxy } from './store/proxy.ts';
 import { startStandalone } from './store/standalone.ts';
 
@@ -43,7 +44,10 @@ export async function runModel(
   evidence: string,
 ): Promise<SeedReport> {
   const began = performance.now();
-  const circumstances = circumstancesOf(seed);
+  const circumstances = {
+    ...circumstancesOf(seed),
+    ...(product.isUpgraded && { outage: UPGRADE }),
+  };
   const { layout } = circumstances;
   const dice = diceOf(seed, 'run');
   const build = circumstances.age === 'released' ? releasedPackage() : product.build;
@@ -81,7 +85,7 @@ class SeedRun {
     this.#product = product;
     this.#deployment = deployment;
     this.#dice = dice;
-    this.#admin = new Administrator(deployment);
+    this.#admin = new Administrator(deployment, circumstances.outage === UPGRADE);
     this.#rights = new Rights(circumstances.login);
     this.#faults = new CallerFaults(circumstances.callerFaults, this.#ownDice());
   }
@@ -156,7 +160,7 @@ class SeedRun {
     let isRepaired = false;
     const disturbance = sleep(this.#dice.below(FAULT_DELAY_MS_MAX))
       // The callers work until this ends, so it needs a bound of its own.
-      .then(() => bounded('the fault', this.#deployment.disturb()))
+      .then(() => bounded('the fault', this.#disturb()))
       .catch(this.#stuck)
       .finally(() => (isRepaired = true));
     const bulk = bulkAction(this.#circumstances.bulk);
@@ -167,6 +171,15 @@ class SeedRun {
     await faults.restoreRoles(this.#admin, history);
     await workload.untilServed();
     history.faults.to = performance.now();
+  }
+
+  async #disturb(): Promise<void> {
+    if (this.#circumstances.outage !== UPGRADE) return this.#deployment.disturb();
+    await this.#deployment.upgrade();
+    if (this.#rights.hasRoles) await this.#admin.grantHistory();
+    await this.#admin.untilNewestLevel();
+    // The callers go on, so that they also meet what the new level turns on.
+    await sleep(FAULT_MS);
   }
 
   async #readLog({ revision, entries }: Snapshot): Promise<ChangeLog> {

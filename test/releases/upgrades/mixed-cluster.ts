@@ -9,7 +9,7 @@ import { type StoredState, storedState } from '../../support/stored/stored-state
 import { NEWEST_LEVEL, releasedPackage } from '../fixtures.ts';
 import { untilFeatureLevel } from '../records/every-feature.ts';
 
-const MAIN = join(import.meta.dirname, 'mixed-cluster-main.ts');
+export const MIXED_SUPERVISOR = join(import.meta.dirname, 'mixed-cluster-main.ts');
 
 export interface UpgradeStatus {
   readonly feature_level: number;
@@ -21,6 +21,12 @@ type Build = 'released' | 'current';
 interface MixedClusterOptions {
   readonly nodes?: number;
   readonly gateways?: number;
+}
+
+/** Takes effect at the next start of the process. The name `default` stands for all processes without a choice. */
+export function chooseBuild(dataDir: string, name: string, build: Build): void {
+  mkdirSync(join(dataDir, 'builds'), { recursive: true });
+  writeFileSync(join(dataDir, 'builds', name), build === 'current' ? root : releasedPackage());
 }
 
 /** A cluster whose processes are of the release at first, each of which can be replaced. */
@@ -37,10 +43,9 @@ export class MixedCluster {
     { nodes = 3, gateways = 2 }: MixedClusterOptions = {},
   ): Promise<MixedCluster> {
     const counts = ['--nodes', String(nodes), '--gateways', String(gateways)];
-    mkdirSync(join(dataDir, 'builds'), { recursive: true });
-    writeFileSync(join(dataDir, 'builds/default'), releasedPackage());
+    chooseBuild(dataDir, 'default', 'released');
     const args = [...counts, '--no-restart'];
-    const cluster = await ClusterProcess.start({ dataDir, args, main: MAIN });
+    const cluster = await ClusterProcess.start({ dataDir, args, main: MIXED_SUPERVISOR });
     await untilFeatureLevel(cluster.http[0] as string, NEWEST_LEVEL);
     return new MixedCluster(cluster);
   }
@@ -49,8 +54,7 @@ export class MixedCluster {
   async replace(build: Build, ...names: readonly string[]): Promise<void> {
     for (const name of names) {
       if (this.cluster.member(name).state === 'running') await this.#tell('stop', name);
-      const folder = build === 'current' ? root : releasedPackage();
-      writeFileSync(join(this.cluster.dataDir, 'builds', name), folder);
+      chooseBuild(this.cluster.dataDir, name, build);
       await this.#tell('start', name);
     }
   }

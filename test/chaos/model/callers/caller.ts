@@ -1,5 +1,6 @@
 /** A program that works as one person through one interface. It records each call, and the actions record its claims. */
 import type { CallOptions, KvClient, OperationName, ReplyOf, RequestOf } from '@kvstore/client';
+import { Limits } from '@kvstore/contract';
 import { Dice, type Seen } from '@kvstore/testing';
 import { satisfies } from 'semver';
 import type { Focus } from '../actions/focus.ts';
@@ -89,7 +90,7 @@ export class Caller {
     this.dice = new Dice(seed);
     this.calls = [];
     this.#timeoutMs = this.scene.drawTimeoutMs(new Dice(seed + 1));
-    if (this.#hasAuthors) this.#drawMessage = messagesOfAction(new Dice(seed + 2));
+    if (this.hasAuthors) this.#drawMessage = messagesOfAction(new Dice(seed + 2));
   }
 
   /** Now and then, this is a folder that the person may not use. */
@@ -114,8 +115,13 @@ export class Caller {
     return satisfies(this.scene.version, `>=${version}`);
   }
 
-  get #hasAuthors(): boolean {
+  get hasAuthors(): boolean {
     return this.hasVersion('0.7.0');
+  }
+
+  /** The most operations of a transaction. */
+  get operationsMax(): number {
+    return this.hasVersion('0.7.0') ? Limits.transactionOperationsMax : 512;
   }
 
   nextId(): string {
@@ -195,7 +201,7 @@ export class Caller {
     const begun = {
       caller: this.name,
       person: this.person,
-      author: this.#hasAuthors ? this.scene.rights.authorOf(this.person) : undefined,
+      author: this.hasAuthors ? this.scene.rights.authorOf(this.person) : undefined,
       message,
       name,
       needs,

@@ -15,7 +15,7 @@ import { Caller } from './caller.ts';
 const WAVES = 2;
 const BACKLOG_SECONDS = 3;
 const BACKLOG = { namespace: 'backlog' };
-const TRANSACTIONS_PER_SECOND = 4;
+const KEYS_PER_SECOND = 4 * Limits.transactionOperationsMax;
 
 export class ExpiryWaves {
   readonly focuses: readonly Focus[];
@@ -48,8 +48,9 @@ export class ExpiryWaves {
   }
 
   async #writeBacklog(ttlSeconds: number): Promise<void> {
-    const writes = numberedKeys(`${ttlSeconds}/`, TRANSACTIONS_PER_SECOND).map((name) => {
-      const success = numberedKeys(`${name}/`, Limits.transactionOperationsMax).map(
+    const { operationsMax } = this.#writer;
+    const writes = numberedKeys(`${ttlSeconds}/`, KEYS_PER_SECOND / operationsMax).map((name) => {
+      const success = numberedKeys(`${name}/`, operationsMax).map(
         (key) => ({ type: 'put', key, value: '', ttl_seconds: ttlSeconds }) as const,
       );
       return this.#admin.call('Transaction', { ...BACKLOG, success });

@@ -1,6 +1,7 @@
 /** Sets up the store, and reads what it holds. It uses plain REST, and no proxy. */
 import { deepStrictEqual } from 'node:assert';
 import type { OperationName, ReplyOf, RequestOf } from '@kvstore/client';
+import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
 import type { Circumstances } from '../circumstances.ts';
 import { GUEST_ROLE, HISTORY_ROLE, PEOPLE, permissionsOf, READER, Rights } from '../people.ts';
@@ -29,8 +30,11 @@ const ATTEMPT_MS = 2_000;
 
 export class Administrator {
   readonly #wire: RestWire;
+  /** Whether the callers begin on the last release, in which a set replaces all fields. */
+  readonly beginsReleased: boolean;
 
-  constructor(deployment: Deployment) {
+  constructor(deployment: Deployment, beginsReleased: boolean) {
+    this.beginsReleased = beginsReleased;
     const addresses = () => deployment.gateways.map(({ http }) => http);
     this.#wire = new RestWire(new Http(addresses, authorizationOf(deployment.logins.admin)));
   }
@@ -69,7 +73,7 @@ export class Administrator {
       if (username === 'admin') continue;
       // The person's rights are checked by every later call, and this change must keep them. The last
       // release replaces the whole user instead.
-      const kept = age === 'released' ? user : { username };
+      const kept = age === 'released' || this.beginsReleased ? user : { username };
       await this.call('UserSet', { ...kept, watches: WATCHES_MAX });
     }
   }
@@ -106,6 +110,7 @@ export class Administrator {
 
   /** Sets each field by a request of its own, all at once. None may undo another. */
   async #race<Name extends OperationName>(name: Name, id: RequestOf<Name>, fields: object) {
+    if (this.beginsReleased) return void (await this.insist(name, { ...id, ...fields }));
     const requests = Object.entries(fields).map(([field, value]) => ({
       ...id,
       [field]: value as unknown,
@@ -128,6 +133,13 @@ export class Administrator {
     const { usage } = (await this.call('FolderQuotaGet', request)).quota ?? {};
     const { used_keys: keys = 0, used_bytes: bytes = 0 } = usage ?? {};
     return { folder, keys, bytes, from, to: await this.revision() };
+  }
+
+  async untilNewestLevel(): Promise<void> {
+    await eventually(`the feature level is ${FEATURE_LEVEL}`, async () => {
+      const status = await this.call('Status', {}).catch(() => undefined);
+      return status?.feature_level === FEATURE_LEVEL;
+    });
   }
 
   async revision(): Promise<number> {
@@ -153,7 +165,9 @@ export class Administrator {
       for (const change of page.changes ?? []) {
         const { type, key = '', mod_revision: revision = 0, author, message } = change;
         const entry = type === 'put' ? await this.#stored(change, revision) : undefined;
-        changes.push({ revision, type: type as Change['type'], key, entry, author, message });
+        // Authors begin somewhere within an upgrade, so they are not checked there.
+        const attribution = !this.beginsReleased && { author, message };
+        changes.push({ revision, type: type as Change['type'], key, entry, ...attribution });
       }
       if (!page.more) return changes;
       after = page.next ?? '';

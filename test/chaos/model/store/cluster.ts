@@ -48,6 +48,10 @@ export async function startCluster(
       return site.cluster.file.gateways;
     },
     restart: (next) => site.relaunch(supervisorOf(next)),
+    async upgrade() {
+      const { code, output } = await site.cluster.command('upgrade');
+      if (code !== 0) throw new Error(`the upgrade has failed: ${output}`);
+    },
     async disturb() {
       if (scenario === undefined) return;
       const { fault, lasts = 0 } = scenario;

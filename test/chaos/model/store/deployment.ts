@@ -13,6 +13,8 @@ export interface Deployment {
   readonly gateways: readonly { readonly http: string; readonly grpc: string }[];
   /** Stops all processes, and starts them from this build. */
   restart(build: string): Promise<void>;
+  /** Replaces the processes by those of the checkout, as an operator would. */
+  upgrade(): Promise<void>;
   /** Injects the outage of the seed, if it has one, and repairs it. */
   disturb(): Promise<void>;
   /** Resolves when all members serve the same data. Rejects if a process has ended by itself. */

@@ -4,6 +4,8 @@ import type { Layout } from '../../../support/cluster-process.ts';
 import { type Scenario, scenariosOf } from '../../scenarios.ts';
 
 export const NO_OUTAGE = 'none';
+/** The processes of the last release are replaced by those of the checkout. No seed draws this. */
+export const UPGRADE = 'upgrade';
 export const OUTAGES_OF_ONE_NODE = ['kill', 'restart', 'freeze'] as const;
 
 /** Under the model's load, new members may need minutes to join between the kills of this one. */
@@ -24,7 +26,7 @@ export function drawOutage(layout: Layout | 'standalone', dice: Dice): string {
   return dice.pick(namesOf(SCENARIOS[layout].filter((it) => it.verifiedIn?.length)));
 }
 
-/** Undefined for `NO_OUTAGE`. */
+/** Undefined for `NO_OUTAGE` and `UPGRADE`. */
 export function scenarioOf(layout: Layout, outage: string): Scenario | undefined {
   return SCENARIOS[layout].find(({ name }) => name === outage);
 }

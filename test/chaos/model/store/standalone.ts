@@ -7,6 +7,7 @@ import { preloaded } from '../../../faults/preloaded/preloaded.ts';
 import { NodeProcess } from '../../../support/node-process.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import type { Circumstances } from '../circumstances.ts';
+import { CHECKOUT } from '../product.ts';
 import { configure, type Deployment, FAULT_MS, needsClocks } from './deployment.ts';
 import { OUTAGES_OF_ONE_NODE } from './outages.ts';
 
@@ -44,6 +45,10 @@ export async function startStandalone(
       process.kill(node().pid, 'SIGCONT');
     },
   };
+  const restart = (next: string) => {
+    build = next;
+    return faults.restart();
+  };
   const outage = OUTAGES_OF_ONE_NODE.find((name) => name === circumstances.outage);
   await start();
   cleanup.defer(() => node().kill());
@@ -55,10 +60,8 @@ export async function startStandalone(
     async disturb() {
       if (outage !== undefined) await faults[outage]();
     },
-    restart(next) {
-      build = next;
-      return faults.restart();
-    },
+    restart,
+    upgrade: () => restart(CHECKOUT.build),
     async untilWhole() {
       await fetch(new URL('/livez', node().metrics));
     },
