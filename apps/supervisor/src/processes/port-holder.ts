@@ -23,7 +23,7 @@ export function readPortHolders(): PortHolderLookup {
   const sockets = ['net/tcp', 'net/tcp6'].flatMap(
     (table) => readProc(table)?.toString().trim().split('\n').slice(1) ?? [],
   );
-  // A `/proc` of another pid namespace describes other processes under the children's pids.
+  // A procfs of another pid namespace describes other processes under the children's pids.
   const hasOwnPids = readProc('self/stat')?.toString().startsWith(`${process.pid} `) === true;
   if (sockets.length === 0 || !hasOwnPids) return () => undefined;
   const listeners = sockets
