@@ -760,10 +760,15 @@ export interface Compare {
   readonly target: CompareTarget;
   /** The comparison operator. Default: EQUAL. */
   readonly op?: CompareOp;
-  /** The bytes to compare with, if the target is VALUE. */
+  /** The bytes to compare with, if the target is VALUE. They are ordered byte by byte, so "9" is greater than "50". */
   readonly value?: string;
-  /** The number to compare with, for every target except VALUE. For EXISTS, use 1 (exists) or 0 (does not exist). */
+  /** The number to compare with. For EXISTS, use 1 (exists) or 0 (does not exist). For VALUE, it acts like `decimal`. */
   readonly number?: number;
+  /**
+   * The number to compare with, if the target is VALUE, such as "100" or "-0.5". All its digits count. If the stored
+   * value is no number, the comparison is false.
+   */
+  readonly decimal?: string;
   /** Of its bytes: without it they are text. */
   readonly encoding?: 'utf8' | 'base64';
 }

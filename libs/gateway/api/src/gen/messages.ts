@@ -852,10 +852,15 @@ export interface Compare {
   readonly target: CompareTarget;
   /** The comparison operator. Default: EQUAL. */
   readonly op: CompareOp;
-  /** The bytes to compare with, if the target is VALUE. */
+  /** The bytes to compare with, if the target is VALUE. They are ordered byte by byte, so "9" is greater than "50". */
   readonly value: Uint8Array | undefined;
-  /** The number to compare with, for every target except VALUE. For EXISTS, use 1 (exists) or 0 (does not exist). */
+  /** The number to compare with. For EXISTS, use 1 (exists) or 0 (does not exist). For VALUE, it acts like `decimal`. */
   readonly number: number | undefined;
+  /**
+   * The number to compare with, if the target is VALUE, such as "100" or "-0.5". All its digits count. If the stored
+   * value is no number, the comparison is false.
+   */
+  readonly decimal: string | undefined;
 }
 
 /**

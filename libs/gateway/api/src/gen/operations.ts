@@ -464,7 +464,8 @@ const Compare = message('Compare', [
   ['op', 3, CompareOp, 'one'],
   ['value', 4, 'bytes', 'optional'],
   ['number', 5, 'uint64', 'optional'],
-], (): messages.Compare => ({ key: '', target: 'COMPARE_TARGET_UNSPECIFIED', op: 'COMPARE_OP_UNSPECIFIED', value: undefined, number: undefined }));
+  ['decimal', 6, 'text', 'optional'],
+], (): messages.Compare => ({ key: '', target: 'COMPARE_TARGET_UNSPECIFIED', op: 'COMPARE_OP_UNSPECIFIED', value: undefined, number: undefined, decimal: undefined }));
 const RangeCondition = message('RangeCondition', [
   ['prefix', 1, 'text', 'one'],
   ['start', 2, 'text', 'one'],
