@@ -13,7 +13,7 @@ from typing import Any, Mapping, Optional
 
 from ._errors import KvError
 
-RELEASE = '0.7.0'
+RELEASE = '0.8.0'
 
 _RETRYABLE_REFUSALS = (HTTPStatus.REQUEST_TIMEOUT, HTTPStatus.TOO_MANY_REQUESTS)
 

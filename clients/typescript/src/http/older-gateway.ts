@@ -7,7 +7,7 @@ import type { Operations } from '../gen/operations.ts';
 import type { Problem } from '../model/errors.ts';
 import type { Answer } from './fetch.ts';
 
-export const RELEASE = '0.7.0';
+export const RELEASE = '0.8.0';
 
 /**
  * The operations whose meaning has changed: an older gateway would remove limits, keys or unsent
