@@ -74,7 +74,15 @@ export function generateApi(): Readonly<Record<string, string>> {
         fileDescriptor(TIMESTAMP_FILE, timestamp, []),
       ]) +
       descriptorList('standardDescriptors', standard),
+    'clients/typescript/src/gen/duration-text.ts': copyOfRule('duration-text.ts'),
+    'clients/typescript/src/gen/value-kind.ts': copyOfRule('value-kind.ts'),
   };
+}
+
+/** The client imports nothing of the store, so it gets copies of the rules that both follow. */
+function copyOfRule(name: string): string {
+  const source = `libs/platform/std/src/values/${name}`;
+  return HEADER.replace(PROTO, source) + readFileSync(join(ROOT, source), 'utf8');
 }
 
 /** google.api.HttpRule, as it is parsed. */

@@ -39,6 +39,8 @@ export { indexRange } from './queries/match.ts';
 export type { ExactMatch, FieldRange, FieldValue, IndexRange, Match } from './queries/match.ts';
 export type { GraphNode, Traversal, TraverseOptions } from './queries/traverse.ts';
 export type { Consistency, Operations } from './gen/operations.ts';
+export { foreignCharsetOf, kindOfType } from './gen/value-kind.ts';
+export type { ValueKind } from './gen/value-kind.ts';
 export type { OperationName, ReplyOf, RequestOf } from './http/operation-call.ts';
 export type { Fetch, FetchAnswer, FetchRequest } from './http/fetch.ts';
 export { KvClient } from './kv-client.ts';

@@ -17,6 +17,7 @@ import type {
   TransactionOperation,
   TransactionResult,
 } from '../gen/operations.ts';
+import { JSON_TYPE } from '../gen/value-kind.ts';
 import type { Answer } from '../http/fetch.ts';
 import { buildHttpCall, isDotSegment } from '../http/operation-call.ts';
 import { checkInteger, checkName, checkOptions } from '../model/checks.ts';
@@ -40,7 +41,7 @@ import {
   WRITE_RULES,
   type WriteOptions,
 } from '../model/options.ts';
-import { bytesOf, encodeValue, JSON_TYPE, jsonBytesOf } from '../model/value.ts';
+import { bytesOf, encodeValue, jsonBytesOf } from '../model/value.ts';
 import type { Written } from '../model/written.ts';
 import type { BatchItem, BatchKind } from './batches.ts';
 

@@ -1,4 +1,5 @@
 /** The methods of `Election`. */
+import { JSON_TYPE } from '../gen/value-kind.ts';
 import type { Held } from '../keys/atomic.ts';
 import {
   checkedElsewhere,
@@ -10,7 +11,7 @@ import {
 import { checkDuration } from '../model/duration.ts';
 import type { Entry } from '../model/entry.ts';
 import { type CallOptions, checkSignal } from '../model/options.ts';
-import { encodeValue, JSON_TYPE, tryParseJson } from '../model/value.ts';
+import { encodeValue, tryParseJson } from '../model/value.ts';
 import { errorListener } from './error-listener.ts';
 import type { Host } from './host.ts';
 import type { Lock, LockOptions } from './locks/lock.ts';

@@ -1,5 +1,6 @@
 /** One run of the function of `kv.transact`: its reads, its buffered writes and its commit. */
 import type { Compare, TransactionOperation } from '../gen/operations.ts';
+import { JSON_TYPE } from '../gen/value-kind.ts';
 import {
   checkNoOptions,
   type ContentOptions,
@@ -12,7 +13,6 @@ import { checkName, describeValue, invalid } from '../model/checks.ts';
 import { Entry } from '../model/entry.ts';
 import { KvError } from '../model/errors.ts';
 import type { CallOptions } from '../model/options.ts';
-import { JSON_TYPE } from '../model/value.ts';
 import type { HostClient } from './host.ts';
 import type { Footprint } from './key-turns.ts';
 import { copyOfData } from './queue/job-data.ts';

@@ -1,8 +1,9 @@
 /** A key with its value and metadata, at one revision. */
 import type { Entry as EntryMessage } from '../gen/operations.ts';
+import { BYTES_TYPE, kindOfValue, type ValueKind } from '../gen/value-kind.ts';
 import { KvError } from './errors.ts';
 import { streamOf } from './parts.ts';
-import { decodeBytes, decodeValue, fromJsonBytes, toJsonBytes } from './value.ts';
+import { decodeText, fromJsonBytes, toJsonBytes, tryDecodeUtf8 } from './value.ts';
 
 /**
  * An entry in the store's JSON form. This form omits a large value, and gives only its size, in
@@ -33,7 +34,7 @@ interface EntryExtras<Value> {
 export class Entry<Value = unknown> {
   readonly key: string;
   /**
-   * The stored value: parsed JSON, a text, or bytes, as the content type says. An integer that a
+   * The stored value: parsed JSON, a text, or bytes, as `kind` says. An integer that a
    * number would round is a `bigint`. Throws a `KvError` if its JSON is invalid, or if `hasValue`
    * is false.
    */
@@ -83,7 +84,7 @@ export class Entry<Value = unknown> {
   constructor(json: JsonEntry, extras: EntryExtras<Value> = {}) {
     this.key = json.key;
     this.namespace = json.namespace ?? 'default';
-    this.contentType = json.content_type ?? 'application/octet-stream';
+    this.contentType = json.content_type ?? BYTES_TYPE;
     this.contentEncoding = json.content_encoding || undefined;
     this.tags = json.tags ?? {};
     this.version = json.version ?? 0;
@@ -107,6 +108,14 @@ export class Entry<Value = unknown> {
   /** The key in the store. In a collection, `key` lacks the prefix. */
   get fullKey(): string {
     return this.#extras.fullKey ?? this.key;
+  }
+
+  /** What `value` is. For a value that was omitted, only its type and compression count. */
+  get kind(): ValueKind {
+    const { contentType, contentEncoding } = this;
+    const { bytes } = this.#extras;
+    const isUtf8 = bytes ? tryDecodeUtf8(bytes) !== undefined : this.#json.encoding !== 'base64';
+    return kindOfValue({ contentType, contentEncoding, isUtf8 });
   }
 
   text(): string {
@@ -164,12 +173,11 @@ export class Entry<Value = unknown> {
 
   #decode(): unknown {
     if (this.#extras.valueError !== undefined) throw this.#extras.valueError;
-    const largeBytes = this.#json.omitted_bytes === undefined ? undefined : this.bytes();
-    const { contentType } = this;
+    const { contentType, kind } = this;
+    if (kind === 'bytes') return this.bytes();
+    const text = this.text();
     try {
-      return largeBytes
-        ? decodeBytes(largeBytes, contentType)
-        : decodeValue(this.#json, contentType);
+      return decodeText(text, kind);
     } catch (cause) {
       const fault = KvError.is(cause)
         ? `cannot be read, because ${cause.message}`

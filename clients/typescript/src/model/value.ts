@@ -3,6 +3,7 @@
  * stored with a value decides how it is decoded, so with the default types `get` returns what `put`
  * was given. An explicit type can change that: bytes stored as JSON are read back parsed.
  */
+import { BYTES_TYPE, JSON_TYPE, kindOfType, TEXT_TYPE } from '../gen/value-kind.ts';
 import { checkText, invalid, describeValue, typeOf } from './checks.ts';
 import { KvError } from './errors.ts';
 import { fromJson, toJson } from './json.ts';
@@ -23,12 +24,6 @@ export interface Encoded {
   readonly contentType: string;
 }
 
-const TEXT = 'text/plain';
-export const JSON_TYPE = 'application/json';
-const BYTES = 'application/octet-stream';
-/** Matches the content types of JSON and of JSON-based formats. */
-const IS_JSON = /^application\/(json|[^;]+\+json)\s*(;|$)/i;
-
 const encoder = new TextEncoder();
 
 /**
@@ -36,11 +31,14 @@ const encoder = new TextEncoder();
  * cannot be encoded without loss.
  */
 export function encodeValue(value: unknown, contentType?: string): Encoded {
-  if (isBytes(value)) return { bytes: copyOf(value), contentType: contentType || BYTES };
+  if (isBytes(value)) return { bytes: copyOf(value), contentType: contentType || BYTES_TYPE };
   if (contentType === '') throw invalid('contentType is empty: specify a type, or leave it out');
-  if (typeof value === 'string' && !IS_JSON.test(contentType ?? TEXT)) {
+  if (
+    typeof value === 'string' &&
+    (contentType === undefined || kindOfType(contentType) !== 'json')
+  ) {
     checkText(value, 'the value');
-    return { text: value, contentType: contentType ?? TEXT };
+    return { text: value, contentType: contentType ?? TEXT_TYPE };
   }
   if (isByteSource(value)) throw invalid('a stream or a file must be written with putStream');
   const text = toJson(value);
@@ -56,8 +54,9 @@ function copyOf(value: ArrayBuffer | ArrayBufferView): Uint8Array {
 
 /** Whether a value that is stored with this type is read back unchanged. */
 export function roundTripsAs(value: unknown, contentType: string): boolean {
-  if (IS_JSON.test(contentType)) return !isBytes(value);
-  return isBytes(value) || (typeof value === 'string' && contentType !== BYTES);
+  const kind = kindOfType(contentType);
+  if (kind === 'json') return !isBytes(value);
+  return isBytes(value) || (typeof value === 'string' && kind === 'text');
 }
 
 export function isBytes(value: unknown): value is ArrayBuffer | ArrayBufferView {
@@ -77,21 +76,16 @@ export function fromJsonBytes({ value = '', encoding }: JsonBytes): Uint8Array {
   return encoding === 'base64' ? fromBase64(value) : encoder.encode(value);
 }
 
-/**
- * Returns bytes if the value is not UTF-8 or has the type `application/octet-stream`. Otherwise
- * returns parsed JSON or text, depending on the content type.
- */
-export function decodeValue(stored: JsonBytes, contentType: string): unknown {
-  if (stored.encoding === 'base64') return fromJsonBytes(stored);
-  if (IS_JSON.test(contentType)) return parseStored(stored.value ?? '');
-  return contentType === BYTES ? fromJsonBytes(stored) : (stored.value ?? '');
+export function decodeText(text: string, kind: 'json' | 'text'): unknown {
+  return kind === 'json' ? parseStored(text) : text;
 }
 
-/** Like `decodeValue`, for a value that arrived as raw bytes. */
+/** Decodes an uncompressed value. */
 export function decodeBytes(bytes: Uint8Array, contentType: string): unknown {
-  const text = contentType === BYTES ? undefined : tryDecodeUtf8(bytes);
-  if (text === undefined) return bytes;
-  return IS_JSON.test(contentType) ? parseStored(text) : text;
+  const kind = kindOfType(contentType);
+  if (kind === 'bytes') return bytes;
+  const text = tryDecodeUtf8(bytes);
+  return text === undefined ? bytes : decodeText(text, kind);
 }
 
 /** Skips a byte-order mark, as the store does when it validates or indexes a value. */
@@ -103,11 +97,11 @@ function parseStored(text: string): unknown {
  * Tries to parse text or bytes as JSON. Returns undefined if that fails, or if the content type is
  * JSON, because such a value was already parsed.
  */
-export function tryParseJson(decoded: unknown, contentType = TEXT): unknown {
-  if (IS_JSON.test(contentType)) return undefined;
+export function tryParseJson(decoded: unknown, contentType = TEXT_TYPE): unknown {
+  if (kindOfType(contentType) === 'json') return undefined;
   const text = typeof decoded === 'string' ? decoded : tryDecodeUtf8(decoded as Uint8Array);
   try {
-    return decodeValue({ value: text ?? '' }, JSON_TYPE);
+    return parseStored(text ?? '');
   } catch (thrown) {
     // The text is JSON, but this platform cannot read it exactly.
     if (KvError.is(thrown)) throw thrown;
@@ -124,7 +118,7 @@ export function toJsonBytes(bytes: Uint8Array): JsonBytes {
 }
 
 /** Returns undefined if the bytes are not valid UTF-8. */
-function tryDecodeUtf8(bytes: Uint8Array): string | undefined {
+export function tryDecodeUtf8(bytes: Uint8Array): string | undefined {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
   } catch {

@@ -74,6 +74,15 @@ export { decodeLine, decodeText, encodingByMark, MARK_BYTES_MAX } from './text.t
 export { clientTokenIn, tokensIn } from './token-text.ts';
 export { foldUsername, isUsername, USERNAME_FORM } from './username.ts';
 export { decodeName, decodeUtf8, encodeName, encodeUtf8 } from './utf8.ts';
+export { DURATION_FORMS, parseDuration } from './values/duration-text.ts';
+export {
+  BYTES_TYPE,
+  foreignCharsetOf,
+  JSON_TYPE,
+  kindOfType,
+  kindOfValue,
+  TEXT_TYPE,
+} from './values/value-kind.ts';
 export { xxh32 } from './xxh32.ts';
 export { zstdFrames } from './zstd-frames.ts';
 export { manualPage } from './manual-page.ts';

@@ -3,9 +3,8 @@
  * string gives its text, as it does in the clients. Any other value is given as it is stored.
  */
 import type { Entry } from '@kvstore/client';
+import { kindOfType } from '@kvstore/std';
 import { decompressedBytes } from '../values.ts';
-
-const JSON_TYPE = /^application\/(?:[^;]+\+)?json\s*(?:;|$)/i;
 
 /** A value after decompression. The `text` of `json` is its source, and that of `json-string` has no quotes. */
 type PlainValue =
@@ -20,7 +19,7 @@ export async function plainValueOf(entry: Entry): Promise<PlainValue> {
   const bytes = await decompressedBytes(entry);
   const text = tryDecodeUtf8(bytes);
   if (text === undefined) return { kind: 'binary', bytes };
-  if (!JSON_TYPE.test(entry.contentType)) return { kind: 'text', bytes, text };
+  if (kindOfType(entry.contentType) !== 'json') return { kind: 'text', bytes, text };
   // `trim` also removes a byte-order mark.
   const json = text.trim();
   try {

@@ -7,6 +7,7 @@
  * value is never longer than the same value written as an escaped JSON string.
  */
 import { isUtf8 } from 'node:buffer';
+import { kindOfType } from '@kvstore/std';
 import { textOfBytes } from './encoding.ts';
 import { checkJsonSyntax } from './json-syntax.ts';
 import { nestingDepthOf, NESTING_MAX } from './parse-json.ts';
@@ -16,12 +17,10 @@ export type ValueForm = 'text' | 'json';
 
 type Fields = Readonly<Record<string, unknown>>;
 
-const JSON_TYPE = /^application\/([^;\s]+\+)?json\s*(;|$)/i;
-
 /** Moves the bytes of `value` to `json` if they can be inlined. */
 export function withJsonMember(message: Fields): Fields {
   const { value, content_type: type, content_encoding: coding } = message;
-  const isDeclared = typeof type === 'string' && JSON_TYPE.test(type) && !coding;
+  const isDeclared = typeof type === 'string' && kindOfType(type) === 'json' && !coding;
   if (!isDeclared || !(value instanceof Uint8Array)) return message;
   const json = withoutByteOrderMark(value);
   return isJson(json) ? { ...message, value: undefined, json } : message;

@@ -5,9 +5,10 @@
 import { isUtf8 } from 'node:buffer';
 import { checkKeyLength, checkMediaType, failure, Limits, type Failure } from '@kvstore/contract';
 import { MESSAGE_BYTES_MAX, type Condition, type Tag } from '@kvstore/state-machine';
+import { BYTES_TYPE } from '@kvstore/std';
 
 export const DEFAULT_NAMESPACE = 'default';
-export const DEFAULT_CONTENT_TYPE = 'application/octet-stream';
+export const DEFAULT_CONTENT_TYPE = BYTES_TYPE;
 
 const NAMESPACE = /^[a-z0-9][a-z0-9._-]{0,62}$/;
 const PRINTABLE = /^[\x20-\x7e]+$/;
