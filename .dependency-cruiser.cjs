@@ -52,7 +52,7 @@ const noUpwardGroup = groups.map((group, place) => ({
 
 /** The folders of the TypeScript client, from the bottom up (`clients/typescript/DESIGN.md`). */
 const clientLayers = [
-  ['gen', 'runtime'],
+  ['gen', 'runtime', 'states'],
   ['model'],
   ['http'],
   ['calls'],
@@ -224,6 +224,13 @@ module.exports = {
       severity: 'error',
       from: { path: '^clients/[^/]+/src/', pathNot: [TEST, '^clients/typescript/src/adapters/'] },
       to: { pathNot: '^clients/' },
+    },
+    {
+      name: 'libs-import-no-client',
+      comment: 'a restore shares the rule for two states with revert, and nothing else of a client',
+      severity: 'error',
+      from: { path: '^libs/', pathNot: [TEST, '^libs/testing/'] },
+      to: { path: '^clients/', pathNot: '^clients/typescript/src/states/index[.]ts$' },
     },
     {
       name: 'adapters-are-apart',

@@ -39,6 +39,7 @@ const SEEDS = {
     'clients/typescript/src/seeded-violation-11.ts',
     "import { Limits } from '@kvstore/contract';\nexport const seeded = Limits;",
   ],
+  'libs-import-no-client': ['libs/backup/src/seeded-violation-33.ts', "import '@kvstore/client';"],
   'no-upward-client-model': [
     'clients/typescript/src/model/seeded-violation-30.ts',
     "import '../http/transport.ts';",

@@ -45,6 +45,12 @@ export type BackupErrorCode =
   | 'SEVERAL_CLUSTERS'
   /** The range to be restored already has keys in the cluster. */
   | 'NOT_EMPTY'
+  /** Neither the cluster nor the backup has keys in the range to be restored. */
+  | 'NO_KEYS'
+  /** The backup has no keys in the range, so a restore would only delete. */
+  | 'EMPTY_SOURCE'
+  /** A restore would make other changes than the dry run that was confirmed. */
+  | 'PLAN_CHANGED'
   /** The job would take disk space that the store needs. */
   | 'NO_SPACE'
   /** The state to restore is that of an unfinished restore. */

@@ -2,6 +2,7 @@
 import type { Atomic } from '../keys/atomic.ts';
 import type { KvClient } from '../kv-client.ts';
 import { KvError } from '../model/errors.ts';
+import type { KeyState } from '../states/index.ts';
 import { type FolderPlan, tooLargeError } from './plan.ts';
 import { StoreClock } from './store-clock.ts';
 
@@ -18,13 +19,13 @@ export async function commitPlan(
       atomic.delete(key);
       continue;
     }
-    const { bytes, contentType, contentEncoding, tags = before?.tags ?? {}, expiresAt } = after;
-    const ttlMs = expiresAt && (await clock.msUntil(expiresAt.getTime()));
+    const { bytes, contentType, contentEncoding, tags = {} } = after;
+    const ttl = await ttlOf(after, before, clock);
     atomic.set(key, bytes, {
       contentType,
       tags,
       ...(contentEncoding !== undefined && { contentEncoding }),
-      ...(ttlMs !== undefined && { ttl: Math.max(1, Math.ceil(ttlMs / 1_000)) }),
+      ...(ttl !== undefined && { ttl }),
     });
   }
   const committed = await atomic.commit(options).catch((error: unknown) => {
@@ -34,4 +35,15 @@ export async function commitPlan(
   if (committed.ok) return committed.revision;
   const message = `nothing was changed, because ${JSON.stringify(keys.prefix)} has changed since it was read at revision ${revision}: look at the new difference, and try again`;
   throw new KvError('CONDITION_FAILED', message);
+}
+
+/** A put takes whole seconds from now, so it hits an expiry exactly only by keeping the key's own. */
+async function ttlOf(
+  { expiresAt }: KeyState,
+  before: KeyState | undefined,
+  clock: StoreClock,
+): Promise<number | 'keep' | undefined> {
+  if (expiresAt === undefined) return undefined;
+  if (expiresAt.getTime() === before?.expiresAt?.getTime()) return 'keep';
+  return Math.max(1, Math.ceil((await clock.msUntil(expiresAt.getTime())) / 1_000));
 }

@@ -9,6 +9,7 @@ export {
   type FolderPlan,
   planFolder,
   type PlanOptions,
+  type Risk,
   type WantedKey,
 } from './plan.ts';
 export { planCopy, planRevert } from './sources.ts';

@@ -7,8 +7,10 @@ import { invalid } from '../model/checks.ts';
 import type { Entry } from '../model/entry.ts';
 import { KvError } from '../model/errors.ts';
 import { sortable } from '../model/range.ts';
-import { type Content, isSameContent, loadContent } from './content.ts';
+import { decideKey, queueOf } from '../states/index.ts';
+import { type Content, hasValue } from './content.ts';
 import { openListing, type PlannedKeys } from './listing.ts';
+import { StoreClock } from './store-clock.ts';
 
 /** The limits of a transaction that is sent as JSON. */
 const CHANGES_MAX = 4_096;
@@ -18,15 +20,14 @@ const LEASED_KEYS_NAMED_MAX = 3;
 export interface WantedKey {
   /** The whole key, which begins with the prefix of the folder. */
   readonly key: string;
-  /** `leased` leaves the key as it is. */
-  readonly content: Content | 'leased';
+  readonly content: Content;
 }
 
 export interface FolderChange {
   readonly key: string;
   /** Undefined if the key is created. A large value is left out: see `loadContent`. */
   readonly before: Entry | undefined;
-  /** Undefined if the key is deleted. */
+  /** What the key will hold, with its tags and expiry. Undefined if the key is deleted. */
   readonly after: Content | undefined;
 }
 
@@ -43,6 +44,15 @@ export interface FolderPlan {
   readonly leasedKeys: readonly string[];
   /** The number of keys that the wanted state lacks, and that stay for lack of `prunes`. */
   readonly extraCount: number;
+  /** What the changes do that is rarely meant. The user must allow each before they are committed. */
+  readonly risks: readonly Risk[];
+}
+
+export interface Risk {
+  /** `jobs`: it changes the jobs of a queue. `empty`: it goes back to a state without keys. */
+  readonly kind: 'jobs' | 'empty';
+  /** A sentence without its capital and period. */
+  readonly message: string;
 }
 
 export interface PlanOptions {
@@ -65,22 +75,47 @@ export async function planFolder(
   const changes: FolderChange[] = [];
   const counts = { count: 0, leasedCount: 0, extraCount: 0 };
   const leasedKeys: string[] = [];
+  const queues = new Set<string>();
+  const clock = new StoreClock(kv);
   let writtenBytes = 0;
   for await (const [key, before, given] of joined(entries, inKeyOrder(wanted))) {
     if (before !== undefined) counts.count += 1;
     if (given === undefined) onExtra?.(key);
-    const content = given === 'leased' ? undefined : given;
-    const after = before && content && adapt ? adapt(content, before) : content;
-    if (given === 'leased' || before?.lease !== undefined) {
-      if (++counts.leasedCount <= LEASED_KEYS_NAMED_MAX) leasedKeys.push(key);
-    } else if (after === undefined && !prunes) counts.extraCount += 1;
-    else if (!before || !after || !isSameContent(await loadContent(before), after)) {
-      changes.push({ key, before, after });
-      writtenBytes += after?.bytes.length ?? 0;
-      checkLastChange(changes, writtenBytes);
+    const isAdapted = before && given && given.lease === undefined && adapt;
+    const content = isAdapted ? adapt(given, before) : given;
+    const values = [content?.bytes, before?.hasValue ? before.bytes() : undefined];
+    const queue = queueOf(
+      key,
+      values.filter((value) => value !== undefined),
+    );
+    const decision = decideKey(content, before, {
+      // Only an expiry is worth a request for the time.
+      nowMs: content?.expiresAt ? await clock.nowMs() : 0,
+      isSameValue: before && content ? await hasValue(before, content.bytes) : false,
+      prunes,
+      isJob: queue !== undefined,
+    });
+    if (decision.action === 'keep') {
+      if (decision.reason === 'extra') counts.extraCount += 1;
+      if (decision.reason === 'leased' && ++counts.leasedCount <= LEASED_KEYS_NAMED_MAX)
+        leasedKeys.push(key);
+      continue;
     }
+    const after =
+      content && decision.action === 'put'
+        ? { ...content, tags: decision.tags, expiresAt: decision.expiresAt }
+        : undefined;
+    changes.push({ key, before, after });
+    if (queue !== undefined) queues.add(queue);
+    writtenBytes += after?.bytes.length ?? 0;
+    checkLastChange(changes, writtenBytes);
   }
-  return { keys, revision, changes, leasedKeys, ...counts };
+  return { keys, revision, changes, leasedKeys, ...counts, risks: Array.from(queues, jobsRisk) };
+}
+
+function jobsRisk(queue: string): Risk {
+  const message = `this changes the jobs of the queue ${JSON.stringify(queue)}, so completed jobs may run again, and waiting ones may be lost`;
+  return { kind: 'jobs', message };
 }
 
 function checkLastChange(changes: readonly FolderChange[], writtenBytes: number): void {
@@ -118,7 +153,7 @@ function inKeyOrder(
     .values();
 }
 
-type Pair = readonly [key: string, Entry | undefined, WantedKey['content'] | undefined];
+type Pair = readonly [key: string, Entry | undefined, Content | undefined];
 
 /** Yields each key of either side once. */
 async function* joined(

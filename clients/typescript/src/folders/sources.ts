@@ -4,7 +4,6 @@ import { invalid } from '../model/checks.ts';
 import { loadContent } from './content.ts';
 import { openListing, type PlannedKeys, type ReadPoint } from './listing.ts';
 import { type FolderPlan, planFolder, type PlanOptions, type WantedKey } from './plan.ts';
-import { StoreClock } from './store-clock.ts';
 
 export interface SourcedPlan extends FolderPlan {
   /** The revision at which the wanted state was read, and the number of its keys. */
@@ -19,10 +18,16 @@ export async function planRevert(
   at: ReadPoint,
 ): Promise<SourcedPlan> {
   const plan = await planFrom(kv, { keys, at }, keys, { prunes: true });
-  if (plan.count + plan.sourceCount > 0) return plan;
-  throw invalid(
-    `no key ${keys.end === undefined ? 'begins with' : 'is named'} ${JSON.stringify(keys.prefix)}, now or at revision ${plan.sourceRevision}: check the prefix and the namespace`,
-  );
+  if (plan.sourceCount > 0) return plan;
+  const named = `${keys.end === undefined ? 'begins with' : 'is named'} ${JSON.stringify(keys.prefix)}`;
+  if (plan.count === 0) {
+    throw invalid(
+      `no key ${named}, now or at revision ${plan.sourceRevision}: check the prefix and the namespace`,
+    );
+  }
+  if (plan.changes.length === 0) return plan;
+  const message = `no key ${named} at revision ${plan.sourceRevision}, so this deletes all that is there now`;
+  return { ...plan, risks: [{ kind: 'empty', message }, ...plan.risks] };
 }
 
 /** Makes the folder `prefix` a copy of the folder `from`. Throws `KvError`. */
@@ -44,15 +49,12 @@ async function planFrom(
   options: PlanOptions,
 ): Promise<SourcedPlan> {
   const { revision, entries } = await openListing(kv, source.keys, source.at);
-  const clock = new StoreClock(kv);
   let sourceCount = 0;
   async function* wanted(): AsyncGenerator<WantedKey, void> {
     for await (const entry of entries) {
       sourceCount += 1;
-      // A key whose time has passed must not come back to life.
-      if (entry.expiresAt && (await clock.msUntil(entry.expiresAt.getTime())) <= 0) continue;
       const key = keys.prefix + entry.key.slice(source.keys.prefix.length);
-      yield { key, content: entry.lease === undefined ? await loadContent(entry) : 'leased' };
+      yield { key, content: await loadContent(entry) };
     }
   }
   const plan = await planFolder(kv, keys, wanted(), options);

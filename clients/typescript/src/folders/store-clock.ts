@@ -17,8 +17,12 @@ export class StoreClock {
 
   /** Negative for a time that has passed. */
   async msUntil(timeMs: number): Promise<number> {
+    return timeMs - (await this.nowMs());
+  }
+
+  async nowMs(): Promise<number> {
     const offsetMs = await (this.#offsetMs ??= this.#fetchOffset());
-    return timeMs - Math.ceil(performance.now() + offsetMs);
+    return Math.ceil(performance.now() + offsetMs);
   }
 
   async #fetchOffset(): Promise<number> {

@@ -5,6 +5,7 @@
  * The cluster's definitions, such as quotas and indexes, stay in force during a restore. A refusal
  * names no key, because a user with permission to restore may not have permission to read.
  */
+import { createHash } from 'node:crypto';
 import type {
   DefinitionKind,
   FoundDefinition,
@@ -16,7 +17,12 @@ import { BackupError } from '../backup-error.ts';
 import { countLive } from '../scratch/count-live.ts';
 import { asStored } from '../scratch/live-keys.ts';
 import { type Counts, NamespacePlan, NO_COUNTS } from './changes/namespace-plan.ts';
-import { RangeComparison, type RangeComparisonOptions } from './changes/range-comparison.ts';
+import {
+  type ComparedKey,
+  nameOf,
+  RangeComparison,
+  type RangeComparisonOptions,
+} from './changes/range-comparison.ts';
 import { orderRefusal } from './creation-order.ts';
 import type { RestoreTarget } from './restore-target.ts';
 
@@ -29,9 +35,13 @@ export interface PlanOptions extends RangeComparisonOptions {
 export interface RestorePlan {
   readonly comparison: RangeComparison;
   readonly counts: Counts;
+  /** Equal for two plans if they write and delete the same keys, and write the same versions of them. */
+  readonly digest: string;
   /** The namespaces that differ. `isLimited` says whether one has a quota. */
   readonly namespaces: readonly { readonly plan: NamespacePlan; readonly isLimited: boolean }[];
 }
+
+const DIGEST_DIGITS = 16;
 
 interface Rule {
   readonly definition: FoundDefinition;
@@ -44,16 +54,34 @@ export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
   const rules = Map.groupBy(await rulesOf(options), ({ definition }) => definition.id.namespace);
   const counts = { ...NO_COUNTS };
   const namespaces = [];
+  const hash = createHash('sha256');
   for (const namespace of await comparison.namespaces()) {
     const plan = new NamespacePlan(comparison, namespace);
-    await plan.survey(options.onCompared);
+    await plan.survey((compared) => {
+      if (compared.earlier !== undefined) options.onCompared();
+      if (compared.action !== 'keep') hash.update(describeChange(namespace, compared));
+    });
     for (const name of Object.keys(counts) as (keyof Counts)[]) counts[name] += plan.counts[name];
     if (plan.changedKeys === 0) continue;
     const own = rules.get(namespace) ?? [];
     await expectAllowed(plan, own, comparison, options);
     namespaces.push({ plan, isLimited: own.some(({ policy }) => policy.limitsUsage === true) });
   }
-  return { comparison, counts, namespaces };
+  return { comparison, counts, namespaces, digest: hash.digest('hex').slice(0, DIGEST_DIGITS) };
+}
+
+/** It leaves out the present value, so that a restore can be confirmed while clients keep writing a key. */
+function describeChange(namespace: string, { key, action, earlier }: ComparedKey): string {
+  const { createRevision, version, updatedAt, expiresAt } = earlier ?? {};
+  return JSON.stringify([
+    namespace,
+    nameOf(key),
+    action,
+    createRevision,
+    version,
+    updatedAt,
+    expiresAt,
+  ]);
 }
 
 /** The cluster's definitions that can refuse a key. */
@@ -113,15 +141,17 @@ function previewOf(
     steps: () => plan.preview(),
     stepsMax: plan.changedKeys,
     async *writtenKeys(prefix): AsyncGenerator<PreviewedKey> {
-      for await (const { key, restored, present } of comparison.scan(namespace, prefix)) {
-        if (restored !== undefined && present?.lease === undefined)
-          yield { key, record: asStored(restored) };
+      for await (const { key, earlier, action, reason } of comparison.scan(namespace, prefix)) {
+        if (earlier !== undefined && (action === 'put' || reason === 'equal'))
+          yield { key, record: asStored(earlier) };
       }
     },
     writtenKeysMax: (prefix) => countLive(scratch, revision, { namespace, prefix }),
     async *presentKeys(prefix) {
-      for await (const { key, record } of cluster.entries(namespace, prefix))
-        yield { key, record, stays: record.lease !== undefined || !isInRange(key) };
+      for await (const present of cluster.entries(namespace, prefix)) {
+        const stays = !isInRange(present.key) || comparison.isLeftAlone(namespace, present);
+        yield { ...present, stays };
+      }
     },
   };
 }

@@ -156,6 +156,54 @@ test('only what differs is changed, and a dry run counts it first', async () => 
   ]);
 });
 
+describe('a restore with the plan of a dry run', () => {
+  const request = () => ({ backup: records[0]!.id, from: OLD.id, replace: true });
+  const planOf = async (range = {}) =>
+    (await restore({ ...request(), ...range, kind: 'restore-preview' })).state.plan;
+  const addKey = (name: string) => {
+    const [like] = cluster.keys.values();
+    cluster.keys.set(`more\0${name}`, { ...like!, namespace: 'more', key: encodeUtf8(name) });
+  };
+  beforeEach(() => restore(request()));
+
+  test('is refused if it would change other keys, even as many', async () => {
+    addKey('a');
+    const expectedPlan = await planOf();
+    cluster.keys.delete('more\0a');
+    addKey('b');
+    await expect(restore({ ...request(), expectedPlan })).rejects.toMatchObject({
+      code: 'PLAN_CHANGED',
+      message: expect.stringContaining('write 0 keys and delete 1 key') as string,
+    });
+    expect(cluster.keys.has('more\0b')).toBe(true);
+  });
+
+  test('resumes, although its own changes have altered the plan', async () => {
+    cluster.keys.clear();
+    const [confirmed, folder] = [{ ...request(), expectedPlan: await planOf() }, temporaryFolder()];
+    const last = cluster.puts + 5;
+    cluster.onPut = (puts) => {
+      if (puts >= last) throw new Error('killed');
+    };
+    await expect(restore(confirmed, folder)).rejects.toThrow('killed');
+    cluster.onPut = () => undefined;
+    await restore(confirmed, folder);
+    expect(await cluster.lines()).toEqual(history.at(records[0]!.revision));
+  });
+
+  test('may empty a range that the backup lacks, which is otherwise refused', async () => {
+    const range = { ...request(), namespace: 'more' };
+    await expect(planOf(range)).rejects.toMatchObject({ code: 'NO_KEYS' });
+    addKey('a');
+    const expectedPlan = await planOf(range);
+    await expect(restore(range)).rejects.toMatchObject({
+      code: 'EMPTY_SOURCE',
+      remedy: expect.stringContaining(`--plan ${expectedPlan}`) as string,
+    });
+    expect((await restore({ ...range, expectedPlan })).state.deletedKeys).toBe(1);
+  });
+});
+
 test.each(['inStore', 'forScratch'])('without room %s, nothing is changed', async (place) => {
   room = { ...AMPLE_ROOM, [place]: async () => 100 };
   await expect(restore({})).rejects.toMatchObject({
@@ -274,7 +322,10 @@ test('a prefix is made equal to the backup, and nothing else is touched', async 
   await restore({ namespace: 'a', prefix: 'k/0', from: OLD.id, revision, replace: true });
   const then = history.at(revision).filter(isInside);
   const outside = before.filter((line) => !isInside(line));
-  expect((await cluster.lines()).toSorted()).toEqual([...then, ...outside].toSorted());
+  // A key that both states have keeps the later of its expiries.
+  const comparable = (lines: readonly string[]) =>
+    lines.map((line) => (isInside(line) ? line.replace(/,"expiresAt":\d+/, '') : line)).toSorted();
+  expect(comparable(await cluster.lines())).toEqual(comparable([...then, ...outside]));
   expect(cluster.present).toBeLessThan(present + 1_000);
 });
 

@@ -18,6 +18,7 @@ import { ScratchStore, type ScratchStoreOptions } from '../scratch/scratch-store
 import type { WorkRoom } from '../work-room.ts';
 import { lostOrderWarnings, orderedByCreation } from './creation-order.ts';
 import { findLastIssued, type LastIssued } from './last-issued.ts';
+import { checkEmptySource, expectConfirmed } from './restore-consent.ts';
 import {
   copyDefinitions,
   definitionsIn,
@@ -254,6 +255,11 @@ class RestoreRun {
     });
     const { counts } = plan;
     if (this.#mustFindNoKeys) this.#expectNoKeys(counts.replacedKeys + counts.deletedKeys);
+    // The changes of an interrupted restore have altered the plan, and may have emptied the range.
+    if (progress.checkpoint.isChanging !== true) {
+      expectConfirmed(plan, this.#request);
+      if (this.#unfinished === undefined) checkEmptySource(plan, this.#request);
+    }
     // A full store admits deletes, so a restore that only deletes needs no room.
     const changedKeys = counts.writtenKeys === 0 ? 0 : counts.writtenKeys + counts.deletedKeys;
     const changes = { keys: changedKeys, bytes: counts.bytes };
@@ -263,6 +269,7 @@ class RestoreRun {
     const liveBytes = scratch.machine.statistics.bytes;
     progress.update({
       neededBytes: await expectRoomInStore(room, changes, { folder, liveBytes }),
+      plan: plan.digest,
       keys: counts.equalKeys + counts.writtenKeys,
       expiredKeys: counts.expiredKeys,
       leasedKeys: counts.leasedKeys,

@@ -1,8 +1,7 @@
 /**
  * The keys of a scratch store (a backup restored to a temporary folder) that were live at a
  * revision, with all the attributes that a restore preserves. They are read page by page, and large
- * values chunk by chunk, so memory is bounded. Keys that are attached to a lease are left out,
- * because leases are not restored.
+ * values chunk by chunk, so memory is bounded.
  *
  * As in every read at a given revision, expiry times are not checked. So a key that had expired but
  * was not removed yet is included.
@@ -44,6 +43,7 @@ export interface LiveKey
   readonly namespace: string;
   readonly key: Uint8Array;
   readonly createRevision?: Revision | undefined;
+  readonly lease?: number | undefined;
 }
 
 /** Which keys are wanted. Default: all. */
@@ -72,8 +72,8 @@ const PAGE_KEYS = 1_000;
 const PAGE_BYTES = 1024 * 1024;
 
 /**
- * The live keys in order of namespace and key. Keys that are attached to a lease are skipped, and
- * counted in `leftOut`. Can be read once.
+ * The live keys in order of namespace and key. Iteration skips the keys that are attached to a lease,
+ * because leases are not restored, and counts them in `leftOut`. Can be read once.
  */
 export class LiveKeys implements AsyncIterable<LiveKey> {
   readonly leftOut: LeftOut;
@@ -92,7 +92,7 @@ export class LiveKeys implements AsyncIterable<LiveKey> {
     this.leftOut = { leasedKeys: 0, leases: machine.leaseCount, sessions };
   }
 
-  /** Returns one key, unless it was absent at the revision or had a lease. */
+  /** Returns one key, unless it was absent at the revision. It may have a lease. */
   static find(
     scratch: ScratchStore,
     revision: Revision,
@@ -104,8 +104,7 @@ export class LiveKeys implements AsyncIterable<LiveKey> {
     do {
       page = scratch.query({ ...query, resumeAt: page.resumeAt });
       const record = page.entries?.[0]?.record;
-      if (record)
-        return record.lease === undefined ? liveKeyOf(scratch, namespace, key, record) : undefined;
+      if (record) return liveKeyOf(scratch, namespace, key, record);
     } while (page.resumeAt !== undefined);
     return undefined;
   }
@@ -114,18 +113,23 @@ export class LiveKeys implements AsyncIterable<LiveKey> {
     const { namespace } = this.#selection;
     const namespaces =
       namespace === undefined ? storedNamespaces(this.#scratch, this.#revision) : [namespace];
-    for (const each of namespaces) yield* this.#keysOf(each);
+    for (const each of namespaces) {
+      for await (const key of this.withLeased(each)) {
+        if (key.lease === undefined) yield key;
+        else this.leftOut.leasedKeys += 1;
+      }
+    }
   }
 
-  async *#keysOf(namespace: string): AsyncGenerator<LiveKey, void> {
+  /** The selected keys of one namespace, including those with a lease. */
+  async *withLeased(namespace: string): AsyncGenerator<LiveKey, void> {
     const query = pageQuery(namespace, this.#selection.prefix ?? EMPTY, this.#revision);
     let resumeAt: Uint8Array | undefined;
     do {
       const page = this.#scratch.query({ ...query, resumeAt });
       for (const { key, record } of page.entries) {
         assert(record !== undefined, 'a listed key must have its record');
-        if (record.lease === undefined) yield liveKeyOf(this.#scratch, namespace, key, record);
-        else this.leftOut.leasedKeys += 1;
+        yield liveKeyOf(this.#scratch, namespace, key, record);
       }
       ({ resumeAt } = page);
       // Yields to the event loop.
@@ -157,11 +161,11 @@ function liveKeyOf(
   key: Uint8Array,
   record: ValueRecord,
 ): LiveKey {
-  const { version, createRevision, createdAt, updatedAt } = record;
+  const { version, createRevision, createdAt, updatedAt, lease } = record;
   const kept = restorableValueOf(record, (chunks) => ({
     [Symbol.asyncIterator]: () => chunksOf(scratch, chunks),
   }));
-  return { namespace, key, version, createRevision, createdAt, updatedAt, ...kept };
+  return { namespace, key, version, createRevision, createdAt, updatedAt, lease, ...kept };
 }
 
 /**

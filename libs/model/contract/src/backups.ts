@@ -63,6 +63,8 @@ export interface RestoreRequest {
    * Otherwise the range must be empty.
    */
   readonly replace: boolean;
+  /** The `plan` of the dry run that the user has confirmed. */
+  readonly expectedPlan?: string | undefined;
   /**
    * Whether the gateway's configuration requires credentials (a token, a client certificate or
    * membership of a group) even if the store has no users. Undefined if the gateway is too old to
@@ -105,6 +107,8 @@ export interface RestoreState {
   /** The changes so far. For a dry run, those that a restore would make. */
   readonly writtenKeys?: number | undefined;
   readonly deletedKeys?: number | undefined;
+  /** A digest of the changes that the comparison has found. */
+  readonly plan?: string | undefined;
   /** An estimate of the disk space that the changes take on each member. */
   readonly neededBytes?: number | undefined;
   /** Keys that were left out, because their time to live had passed. */

@@ -235,7 +235,7 @@ export const MUTANTS: readonly ProductMutant[] = [
     age: 'restored',
     edits: [
       {
-        file: `${RESTORE}/changes/queues.ts`,
+        file: `${CLIENT}/states/queues.ts`,
         find: 'if (this.folders.size === 0) return undefined;',
         replace: 'if (this.folders.size >= 0) return undefined;',
       },

@@ -46,6 +46,10 @@ export const restore: ClientCommand = {
       text: 'counts the keys to write and delete, and changes nothing',
       excludes: ['no-wait'],
     },
+    plan: {
+      value: 'ID',
+      text: 'restores only if the changes are still those of the dry run that printed this id',
+    },
     'no-wait': { text: 'returns once the restore has started', excludes: ['progress'] },
     progress: { text: 'reports progress, even without a terminal' },
   },
@@ -70,11 +74,6 @@ export const restore: ClientCommand = {
           new Progress('', args.has('progress')),
         );
     for (const warning of state.warnings ?? []) warn(warning);
-    if (hasRange(request) && foundNoKeys(state)) {
-      throw new CommandError(
-        'No key was restored: neither the store nor that state of the backup has keys there. Check the prefix and the namespace, or choose an earlier state with --time.',
-      );
-    }
     if (session.output.isJson) return session.output.printJson(state);
     const linesOf = isDryRun ? previewLines : resultLines;
     const lines = state.phase === 'done' ? linesOf(state) : startedLines(state);
@@ -106,16 +105,6 @@ export const cancelRestore: ClientCommand = {
   },
 };
 
-function hasRange({ namespace, prefix }: { namespace?: string; prefix?: string }): boolean {
-  return Boolean(namespace ?? prefix);
-}
-
-function foundNoKeys(state: State): boolean {
-  const { keys, deleted_keys, expired_keys, leased_keys, kept_keys } = state;
-  const counts = [keys, deleted_keys, expired_keys, leased_keys, kept_keys];
-  return state.phase === 'done' && !counts.some(Boolean);
-}
-
 function warn(text: string): void {
   notice(`warning: ${text}`);
 }
@@ -133,6 +122,7 @@ function rethrowRefusal(error: unknown): never {
 
 function requestOf(args: Arguments, chosenNamespace: string | undefined) {
   const prefix = args.text('prefix') ?? '';
+  const plan = args.text('plan');
   const isAll = args.has('all');
   if (isAll && args.has('namespace'))
     throw new UsageError('--all cannot be combined with --namespace');
@@ -158,6 +148,7 @@ function requestOf(args: Arguments, chosenNamespace: string | undefined) {
     from: args.text('from') ?? '',
     replace: args.has('replace'),
     ...(isAll && { all: true }),
+    ...(plan !== undefined && { expected_plan: plan }),
   };
 }
 
@@ -259,6 +250,9 @@ function previewLines(state: State): readonly string[] {
     ...sourceLines(state),
     `The restore would write ${formatKeyCount(written)}, and delete ${formatKeyCount(deleted)}. Nothing was changed.`,
     ...(bytes > 0 ? [`It needs about ${sizeText(bytes)} of disk space on each member.`] : []),
+    ...(state.plan
+      ? [`To make exactly these changes, replace --dry-run with --plan ${state.plan}.`]
+      : []),
   ];
 }
 

@@ -1,7 +1,8 @@
 /** `kvstore revert`: puts a prefix back as it was. */
 import { type KvClient, KvError } from '@kvstore/client';
-import { planRevert } from '@kvstore/client/folders';
+import { type FolderPlan, planRevert } from '@kvstore/client/folders';
 import { UsageError } from '@kvstore/config';
+import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import { READ_POINT_OPTIONS, type ReadPoint, readPointOf } from '../read-point.ts';
 import { namedFolder, PLAN_OPTIONS, runPlan } from './run-plan.ts';
@@ -17,6 +18,7 @@ export const revert: ClientCommand = {
   options: {
     ...READ_POINT_OPTIONS,
     key: { text: 'PREFIX is one key' },
+    'allow-empty': { text: 'goes back to a state without keys, and so deletes them all' },
     ...PLAN_OPTIONS,
   },
   async run(session, given) {
@@ -29,10 +31,36 @@ export const revert: ClientCommand = {
       ? { prefix: name, end: `${name}\0` }
       : { prefix: namedFolder(name) };
     if (keys.prefix !== name) await refuseKey(kv, name, at);
-    const plan = await planRevert(kv, keys, at).catch(withRestoreRemedy);
+    const plan = await planRevert(kv, keys, at).catch(async (error: unknown) => {
+      // Neither state has keys if the given revision has deleted them all.
+      if (KvError.is(error, 'INVALID_ARGUMENT')) await nameRevisionBefore(kv, keys, at);
+      throw withRestoreRemedy(error);
+    });
     await runPlan(session, given, plan, { message: `Revert to revision ${plan.sourceRevision}` });
+    if (plan.changes.length === 0) await nameRevisionBefore(kv, keys, at);
   },
 };
+
+/** `git revert` takes the change to undo, so a user may have given that, and not the state before it. */
+async function nameRevisionBefore(
+  kv: KvClient,
+  { prefix, end }: FolderPlan['keys'],
+  { revision }: ReadPoint,
+): Promise<void> {
+  if (revision === undefined) return;
+  const { revisions = [] } = await kv.call('Revisions', { prefix }).catch((error: unknown) => {
+    // A role that is limited to one key cannot read the history of its prefix.
+    if (KvError.is(error, 'PERMISSION_DENIED')) return { revisions: [] };
+    throw error;
+  });
+  const last = revisions.find(
+    ({ changes = [] }) => end === undefined || changes.some(({ key }) => key === prefix),
+  );
+  if (last?.revision !== revision) return;
+  notice(
+    `revision ${revision} is the last change of ${prefix}. To undo it, go back to the state before it: --revision ${revision - 1}`,
+  );
+}
 
 /** The folder `a/` does not include the key `a`, which the user may have meant. */
 async function refuseKey(kv: KvClient, name: string, at: ReadPoint): Promise<void> {
@@ -49,8 +77,8 @@ async function refuseKey(kv: KvClient, name: string, at: ReadPoint): Promise<voi
 }
 
 /** The error for a time has its own remedy. */
-function withRestoreRemedy(error: unknown): never {
-  if (!KvError.is(error, 'REVISION_COMPACTED') || 'oldest_time' in error.details) throw error;
+function withRestoreRemedy(error: unknown): unknown {
+  if (!KvError.is(error, 'REVISION_COMPACTED') || 'oldest_time' in error.details) return error;
   const message = `${error.message.replace(/[.]$/, '')}. A backup may reach further: see kvstore backup restore --help`;
-  throw new KvError(error.code, message, { problem: error.details });
+  return new KvError(error.code, message, { problem: error.details });
 }

@@ -1,5 +1,5 @@
 /** What `apply` and `revert` do with a plan: validate it, print it, and commit it. */
-import { commitPlan, type FolderPlan, loadContent } from '@kvstore/client/folders';
+import { commitPlan, type FolderPlan, loadContent, type Risk } from '@kvstore/client/folders';
 import { type Arguments, type Options, UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';
@@ -15,6 +15,7 @@ export const PLAN_OPTIONS: Options = {
   ...MESSAGE_OPTION,
   check: { text: 'prints the difference and changes nothing; exits with 3 if there is one' },
   'dry-run': { text: 'as --check, but exits with 0', excludes: ['check'] },
+  'allow-jobs': { text: 'also changes the jobs of a queue, which is otherwise refused' },
 };
 
 /** Refuses a pattern, which would name a folder that nobody reads. */
@@ -43,13 +44,26 @@ export async function runPlan(
   if (extraCount > 0)
     notice(`left alone: ${keys(extraCount)} only in ${prefix}, which --prune deletes`);
   if (changes.length === 0) return printSummary(output, plan, plan.revision);
+  const refused = plan.risks.filter((risk) => !given.has(flagOf(risk)));
+  const isPreview = given.has('dry-run') || given.has('check');
+  if (isPreview && refused.length > 0) notice(`warning: ${describeRisks(refused)}`);
   if (given.has('dry-run'))
     return notice(`${prefix} differs in ${keys(changes.length)}. Nothing was changed`);
   if (given.has('check')) {
     const message = `${prefix} differs in ${keys(changes.length)}. Nothing was changed`;
     throw new CommandError(message, ExitCode.unmet, 'CONDITION_FAILED');
   }
+  if (refused.length > 0) throw new UsageError(`nothing was changed: ${describeRisks(refused)}`);
   await printSummary(output, plan, await commitPlan(kv, plan, options));
+}
+
+function flagOf({ kind }: Risk): string {
+  return `allow-${kind}`;
+}
+
+function describeRisks(risks: readonly Risk[]): string {
+  const flags = new Set(risks.map((risk) => `--${flagOf(risk)}`));
+  return `${risks.map(({ message }) => message).join('; ')}. If you mean that, add ${[...flags].join(' ')}`;
 }
 
 function printSummary(output: Output, { changes }: FolderPlan, revision: number): Promise<void> {

@@ -10,13 +10,19 @@
  * Memory does not grow with the number of single keys or jobs: jobs are taken in batches, by the hash
  * of their ids. Only the names of exchanging units are all held.
  */
+import { Queues } from '@kvstore/client/states';
 import { type PreviewedStep, tagBytesOf, type UniqueValues } from '@kvstore/state-machine';
 import { xxh32 } from '@kvstore/std';
 import { BackupError } from '../../backup-error.ts';
 import { asStored } from '../../scratch/live-keys.ts';
 import { type Group, orderExchanges } from './exchange-order.ts';
-import { Queues } from './queues.ts';
-import { type ComparedKey, keyOf, nameOf, type RangeComparison } from './range-comparison.ts';
+import {
+  type ComparedKey,
+  keyOf,
+  nameOf,
+  type RangeComparison,
+  smallValuesOf,
+} from './range-comparison.ts';
 import {
   type Change,
   changeOf,
@@ -85,13 +91,14 @@ export class NamespacePlan {
   }
 
   /** Counts the differences, and finds the queues. Throws `BackupError` if the range splits a queue. */
-  async survey(onBackupKey: () => void): Promise<void> {
+  async survey(onCounted: (compared: ComparedKey) => void): Promise<void> {
     const { namespace, counts } = this;
     const { prefix } = this.#comparison;
-    for await (const compared of this.#comparison.scan(namespace, prefix, { leftOut: counts })) {
-      this.#queues.notice(compared);
-      if (compared.restored !== undefined) onBackupKey();
-      if (!this.#isSpared(compared)) count(counts, compared);
+    for await (const compared of this.#comparison.scan(namespace, prefix)) {
+      this.#queues.notice(nameOf(compared.key), smallValuesOf(compared));
+      if (this.#isSpared(compared)) continue;
+      count(counts, compared);
+      onCounted(compared);
     }
     const split = [...this.#queues.folders].find(({ length }) => length < prefix.length);
     if (split === undefined || this.changedKeys === 0) return;
@@ -250,7 +257,8 @@ export class NamespacePlan {
       if (!wanted.has(unit)) continue;
       // The copy of the key lets its page be freed.
       add(found, unit, changeOf({ ...compared, key: Buffer.from(compared.key) }));
-      if (!this.#isSpared(compared)) covered.add(unit);
+      const isIgnored = compared.reason === 'expired' || this.#isSpared(compared);
+      if (!isIgnored) covered.add(unit);
     }
     for (const [unit, changes] of found) {
       if (!covered.has(unit) || changes.every(({ action }) => action === 'keep'))
@@ -279,12 +287,15 @@ function asLateSteps(changes: Step): readonly PreviewedStep[] {
   return changes.map((change) => ({ isEarly: false, changes: [change] }));
 }
 
-function count(counts: Counts, { key, action, restored, present }: ComparedKey): void {
-  if (present?.lease !== undefined) {
+function count(counts: Counts, compared: ComparedKey): void {
+  const { key, action, reason, earlier, restored, present } = compared;
+  if (reason === 'leased') {
+    if (earlier?.lease !== undefined) counts.leasedKeys += 1;
+    if (present?.lease === undefined) return;
     counts.keptKeys += 1;
-    if (restored !== undefined) counts.blockedKeys += 1;
+    if (earlier !== undefined && earlier.lease === undefined) counts.blockedKeys += 1;
   } else if (action === 'keep') {
-    counts.equalKeys += 1;
+    counts[reason === 'expired' ? 'expiredKeys' : 'equalKeys'] += 1;
   } else {
     counts[action === 'put' ? 'writtenKeys' : 'deletedKeys'] += 1;
     if (action === 'put' && present !== undefined) counts.replacedKeys += 1;

@@ -2,22 +2,27 @@
  * Compares the keys of a backup with those of a cluster, and decides for each what a restore does.
  * Both sides are read in key order, a page at a time.
  *
- * A key is written if its value, an attribute, its expiry or its create revision differs. Versions
- * and times alone are no difference. A key that has expired counts as absent from the backup, and a
- * key of a live lease is never touched.
+ * `decideKey` has the rule, which a restore shares with `revert`. Only a restore can also give a key
+ * its create revision back, so a key that differs in that alone is written too.
  */
-import { equalBytes, type Revision } from '@kvstore/std';
+import { type Decision, decideKey, type KeyState, queueOf } from '@kvstore/client/states';
+import { equalBytes, logTimeMs, type Revision } from '@kvstore/std';
 import { areEqualValues } from '../../scratch/compare.ts';
 import { type KeySelection, type LiveKey, LiveKeys } from '../../scratch/live-keys.ts';
 import type { ScratchStore } from '../../scratch/scratch-store.ts';
 import { storedNamespaces } from '../../scratch/stored-namespaces.ts';
-import type { KeyAction, PresentRecord, RestoreTarget } from '../restore-target.ts';
+import type { ExistingKey, KeyAction, PresentRecord, RestoreTarget } from '../restore-target.ts';
 
 export interface ComparedKey {
   readonly key: Uint8Array;
+  /** The key as the backup has it. */
+  readonly earlier: LiveKey | undefined;
+  /** What a put stores: `earlier`, with the expiry that was decided. Undefined for other actions. */
   readonly restored: LiveKey | undefined;
   readonly present: PresentRecord | undefined;
   readonly action: KeyAction;
+  /** Why the key stays, if it does. */
+  readonly reason: Extract<Decision, { action: 'keep' }>['reason'] | undefined;
 }
 
 export interface RangeComparisonOptions {
@@ -37,8 +42,6 @@ export interface RangeComparisonOptions {
 export interface ScanOptions {
   /** Reads the cluster at one revision. Otherwise each page is read as it is then. */
   readonly isSnapshot?: boolean;
-  /** Counts the keys of the backup that are not restored. */
-  readonly leftOut?: { expiredKeys: number; leasedKeys: number };
 }
 
 export class RangeComparison {
@@ -61,42 +64,43 @@ export class RangeComparison {
   async *scan(
     namespace: string,
     prefix: Uint8Array,
-    { isSnapshot = false, leftOut = { expiredKeys: 0, leasedKeys: 0 } }: ScanOptions = {},
+    { isSnapshot = false }: ScanOptions = {},
   ): AsyncGenerator<ComparedKey, void> {
-    const { cluster, scratch, revision, nowMs, signal } = this.#options;
+    const { cluster, scratch, revision, signal } = this.#options;
     const backup = new LiveKeys(scratch, revision, { namespace, prefix });
     const existing = cluster.entries(namespace, prefix, isSnapshot);
     let next = (await existing.next()).value;
-    for await (const restored of backup) {
+    for await (const earlier of backup.withLeased(namespace)) {
       signal.throwIfAborted();
-      if (hasExpired(restored, nowMs())) {
-        leftOut.expiredKeys += 1;
-        continue;
-      }
-      const { key } = restored;
+      const { key } = earlier;
       for (; next && Buffer.compare(next.key, key) < 0; next = (await existing.next()).value)
-        yield onlyInCluster(next.key, next.record);
+        yield this.#decide(next.key, undefined, next.record);
       if (next === undefined || !equalBytes(next.key, key)) {
-        yield { key, restored, present: undefined, action: 'put' };
+        yield this.#decide(key, earlier, undefined);
         continue;
       }
-      yield this.#inBoth(restored, next.record);
+      yield this.#inBoth(earlier, next.record);
       next = (await existing.next()).value;
     }
-    for (; next; next = (await existing.next()).value) yield onlyInCluster(next.key, next.record);
-    leftOut.leasedKeys += backup.leftOut.leasedKeys;
+    for (; next; next = (await existing.next()).value)
+      yield this.#decide(next.key, undefined, next.record);
   }
 
   /** Compares one key as it is now. */
   async ofKey(namespace: string, key: Uint8Array): Promise<ComparedKey> {
     const present = await this.#options.cluster.read(namespace, key);
-    const restored = this.restoredKey(namespace, key);
-    if (restored === undefined || hasExpired(restored, this.#options.nowMs()))
-      return onlyInCluster(key, present);
-    return present ? this.#inBoth(restored, present) : { key, restored, present, action: 'put' };
+    const earlier = this.earlierKey(namespace, key);
+    return earlier && present
+      ? this.#inBoth(earlier, present)
+      : this.#decide(key, earlier, present);
   }
 
-  restoredKey(namespace: string, key: Uint8Array): LiveKey | undefined {
+  /** Whether a key of the cluster stays as it is, whatever its value. */
+  isLeftAlone(namespace: string, { key, record }: ExistingKey): boolean {
+    return this.#decide(key, this.earlierKey(namespace, key), record).reason === 'leased';
+  }
+
+  earlierKey(namespace: string, key: Uint8Array): LiveKey | undefined {
     const { scratch, revision } = this.#options;
     return LiveKeys.find(scratch, revision, namespace, key);
   }
@@ -106,24 +110,47 @@ export class RangeComparison {
     return present !== undefined && present.createRevision > this.#options.startRevision;
   }
 
-  #inBoth(restored: LiveKey, present: PresentRecord): ComparedKey | Promise<ComparedKey> {
-    const { key, value } = restored;
-    const result = (isKept: boolean): ComparedKey => {
-      return { key, restored, present, action: isKept ? 'keep' : 'put' };
-    };
-    if (present.lease !== undefined) return result(true);
-    const isRecreated =
-      this.#options.keepsCreation && restored.createRevision !== present.createRevision;
-    if (isRecreated || !haveSameAttributes(restored, present)) return result(false);
+  #inBoth(earlier: LiveKey, present: PresentRecord): ComparedKey | Promise<ComparedKey> {
+    const { key, value, bytes, createRevision } = earlier;
+    const decide = (isSameValue: boolean) => this.#decide(key, earlier, present, isSameValue);
+    const isRecreated = this.#options.keepsCreation && createRevision !== present.createRevision;
+    if (isRecreated || bytes !== (present.chunks?.bytes ?? present.value.length))
+      return decide(false);
     if (value instanceof Uint8Array && present.chunks === undefined)
-      return result(equalBytes(value, present.value));
+      return decide(equalBytes(value, present.value));
     const stored = present.chunks ? this.#options.cluster.chunksOf(present.chunks) : present.value;
-    return areEqualValues(value, stored).then(result);
+    return areEqualValues(value, stored).then(decide);
+  }
+
+  #decide(
+    key: Uint8Array,
+    earlier: LiveKey | undefined,
+    present: PresentRecord | undefined,
+    isSameValue = false,
+  ): ComparedKey {
+    const decision = decideKey(earlier && stateOf(earlier), present && stateOf(present), {
+      nowMs: this.#options.nowMs(),
+      isSameValue,
+      prunes: true,
+      isJob:
+        earlier?.expiresAt !== undefined &&
+        queueOf(nameOf(key), smallValuesOf({ earlier, present })) !== undefined,
+    });
+    const restored =
+      earlier && decision.action === 'put'
+        ? { ...earlier, expiresAt: decision.expiresAt && logTimeMs(decision.expiresAt.getTime()) }
+        : undefined;
+    const reason = decision.action === 'keep' ? decision.reason : undefined;
+    return { key, earlier, restored, present, action: decision.action, reason };
   }
 }
 
-export function hasExpired({ expiresAt }: Pick<LiveKey, 'expiresAt'>, nowMs: number): boolean {
-  return expiresAt !== undefined && expiresAt <= nowMs;
+/** The values of the key in both states, apart from those in chunks. */
+export function smallValuesOf({
+  earlier,
+  present,
+}: Pick<ComparedKey, 'earlier' | 'present'>): readonly Uint8Array[] {
+  return [earlier?.value, present?.value].filter((value) => value instanceof Uint8Array);
 }
 
 /** A key as a string with one character for each byte, for maps and patterns. */
@@ -135,19 +162,13 @@ export function keyOf(name: string): Uint8Array {
   return Buffer.from(name, 'latin1');
 }
 
-function onlyInCluster(key: Uint8Array, present: PresentRecord | undefined): ComparedKey {
-  const isKept = present === undefined || present.lease !== undefined;
-  return { key, restored: undefined, present, action: isKept ? 'keep' : 'delete' };
-}
-
-function haveSameAttributes(restored: LiveKey, present: PresentRecord): boolean {
-  const { tags } = present;
-  return (
-    restored.bytes === (present.chunks?.bytes ?? present.value.length) &&
-    restored.contentType === present.contentType &&
-    restored.contentEncoding === present.contentEncoding &&
-    restored.expiresAt === present.expiresAt &&
-    restored.tags.length === tags.length &&
-    restored.tags.every(({ name, value }, i) => name === tags[i]?.name && value === tags[i].value)
-  );
+function stateOf(record: LiveKey | PresentRecord): KeyState {
+  const { contentType, contentEncoding, tags, expiresAt, lease } = record;
+  return {
+    contentType,
+    contentEncoding,
+    tags: Object.fromEntries(tags.map(({ name, value }) => [name, value])),
+    expiresAt: expiresAt === undefined ? undefined : new Date(expiresAt),
+    lease,
+  };
 }

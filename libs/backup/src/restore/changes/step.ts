@@ -6,6 +6,7 @@ import {
   SMALL_TRANSACTION_MAX,
   tagBytesOf,
 } from '@kvstore/state-machine';
+import type { LogTimeMs } from '@kvstore/std';
 import type { KeyAction } from '../restore-target.ts';
 import type { ComparedKey } from './range-comparison.ts';
 
@@ -14,6 +15,8 @@ export interface Change extends PreviewedChange {
   readonly action: KeyAction;
   /** The mod revision that the key must still have. 0 means that it is absent. */
   readonly revision: number;
+  /** The expiry that a put gives the key. */
+  readonly expiresAt?: LogTimeMs | undefined;
 }
 
 export type Step = readonly Change[];
@@ -30,7 +33,8 @@ export function changeOf({ key, action, present, restored }: ComparedKey): Chang
   };
   const written = restored && { valueBytes: restored.bytes, tagBytes: tagBytesOf(restored.tags) };
   const after = action === 'keep' ? before : written;
-  return { key, action, revision: present?.modRevision ?? 0, before, after };
+  const revision = present?.modRevision ?? 0;
+  return { key, action, revision, expiresAt: restored?.expiresAt, before, after };
 }
 
 /** Whether the change adds nothing to the usage of any quota. */

@@ -117,10 +117,10 @@ class StepWriter {
   async #writeSteps(steps: readonly Step[]): Promise<StepFailure | undefined> {
     const { comparison } = this.#options;
     for (const [position, step] of steps.entries()) {
-      const writes = step.map(({ key, action, revision }) => {
+      const writes = step.map(({ key, action, revision, expiresAt }) => {
         const isPut = action === 'put';
-        const restored = isPut ? comparison.restoredKey(this.#plan.namespace, key) : undefined;
-        return { key, action, revision, restored };
+        const earlier = isPut ? comparison.earlierKey(this.#plan.namespace, key) : undefined;
+        return { key, action, revision, restored: earlier && { ...earlier, expiresAt } };
       });
       const outcome = await this.#commit(writes, inlineRoomOf(step));
       if (outcome === 'written') continue;

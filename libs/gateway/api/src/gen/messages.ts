@@ -2753,6 +2753,8 @@ export interface RestoreState {
   readonly deleted_keys: number;
   /** An estimate of the disk space that the changes take on each member, in bytes. */
   readonly needed_bytes: number;
+  /** Identifies the writes and deletes of the restore, once they are known. Pass that of a dry run as `expected_plan`. */
+  readonly plan: string | undefined;
 }
 
 /** Whether a destination can be restored from. */
@@ -2902,6 +2904,11 @@ export interface RestoreRequest {
   readonly replace: boolean;
   /** Confirms that the whole store is restored. Required with `replace` if neither `only_namespace` nor `prefix` is set. */
   readonly all: boolean;
+  /**
+   * The `plan` of a dry run. The restore is refused with the reason PLAN_CHANGED if it would now write or delete other
+   * keys than that dry run found. Required to delete all keys of a range that is empty in the backup. Default: no check.
+   */
+  readonly expected_plan: string | undefined;
 }
 
 export interface RestoreResponse {

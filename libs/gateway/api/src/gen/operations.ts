@@ -1450,6 +1450,7 @@ const RestoreState = message('RestoreState', [
   ['written_keys', 15, 'uint64', 'one'],
   ['deleted_keys', 16, 'uint64', 'one'],
   ['needed_bytes', 17, 'uint64', 'one'],
+  ['plan', 18, 'text', 'optional'],
 ]);
 const BackupHealth = message('BackupHealth', [
   ['state', 1, 'text', 'one'],
@@ -1525,6 +1526,7 @@ const RestoreRequest = message('RestoreRequest', [
   ['from', 6, 'text', 'one'],
   ['replace', 7, 'bool', 'one'],
   ['all', 8, 'bool', 'one'],
+  ['expected_plan', 9, 'text', 'optional'],
 ]);
 const RestoreResponse = message('RestoreResponse', [
   ['restore', 1, RestoreState, 'optional'],

@@ -20,6 +20,7 @@ import { timeOf } from '../time-field.ts';
 
 /** Longer than any id or name of a cluster. */
 const FROM_LENGTH_MAX = 1_024;
+const PLAN = /^[0-9a-f]{16}$/;
 
 export const restore: Handler<'Restore'> = async (request, context) => {
   const { client, timeoutMs, principal, restoreAccess } = context;
@@ -68,6 +69,9 @@ function requestOf(
     refuseField(
       'from is too long: specify the id or the name of the cluster that made the backups',
     );
+  const { expected_plan: expectedPlan } = request;
+  if (expectedPlan !== undefined && !PLAN.test(expectedPlan))
+    refuseField('expected_plan is not the plan of a dry run, which has 16 hexadecimal digits');
   const isWholeStore = namespace === '' && prefix === '';
   if (request.all && !isWholeStore)
     refuseField('all cannot be combined with only_namespace or prefix: specify only one');
@@ -88,6 +92,7 @@ function requestOf(
     prefix: prefix || undefined,
     from: from || undefined,
     replace,
+    expectedPlan,
     // Whether this gateway requires credentials even if the store has no users.
     isProtected: restoreAccess.isProtected,
     hasOpenAccess: restoreAccess.hasOpenAccess,
@@ -107,6 +112,7 @@ export function backupIdOf(id: string, field: string): string {
 const CODES: Readonly<Record<string, ErrorCode>> = {
   OUT_OF_RANGE: 'INVALID_ARGUMENT',
   NOT_FOUND: 'INVALID_ARGUMENT',
+  NO_KEYS: 'INVALID_ARGUMENT',
   SEVERAL_CLUSTERS: 'INVALID_ARGUMENT',
   TARGET_UNREACHABLE: 'UNAVAILABLE',
   NO_SOURCE: 'UNAVAILABLE',
@@ -146,6 +152,7 @@ export function restoreDocument(state: RestoreState): Draft<RestoreMessage> {
     leased_keys: leasedKeys,
     written_keys: state.writtenKeys ?? 0,
     deleted_keys: state.deletedKeys ?? 0,
+    plan: state.plan,
     needed_bytes: state.neededBytes ?? 0,
     kept_keys: state.keptKeys ?? 0,
     new_revision: newRevision,

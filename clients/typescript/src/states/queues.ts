@@ -2,9 +2,8 @@
  * Finds the queues of a namespace by the form of their keys (docs/reference/formats.md), and says to
  * which job a key belongs. The store itself knows no queues: clients keep them in ordinary keys.
  */
-import { type ComparedKey, nameOf } from './range-comparison.ts';
 
-export interface JobKey {
+interface JobKey {
   /** The queue's folder, with its last slash. */
   readonly folder: string;
   /** The name of the job's key in `ids/`, which need not exist. It identifies the job. */
@@ -15,22 +14,30 @@ export interface JobKey {
 const STATE = /\/(?=((?:waiting\/\d{16}(?:-\d{12})?|running\/[0-9a-f]{16}|dead|ids)\/).)/gs;
 const HINT = /^\d{16}-\d{12}$/;
 
+/**
+ * Returns the folder of a queue, if the key shows that there is one. `values` are those that the key
+ * has in either state.
+ */
+export function queueOf(name: string, values: readonly Uint8Array[]): string | undefined {
+  if (name.search(STATE) < 0) return undefined;
+  const texts = values.map((value) => new TextDecoder().decode(value));
+  const matches = [...name.matchAll(STATE)];
+  const found = matches.find(({ index, 1: state = '' }, i) => {
+    if (state !== 'dead/' && state !== 'ids/') return true;
+    // These two are common words, and may even be the name of a queue. So the value decides.
+    if (matches[i + 1]?.index === index + state.length) return false;
+    return texts.some((text) => (state === 'ids/' ? HINT.test(text) : isJob(text)));
+  });
+  return found && name.slice(0, found.index + 1);
+}
+
 export class Queues {
   readonly folders = new Set<string>();
 
   /** Records the key's queue, if the key shows that there is one. */
-  notice({ key, restored, present }: ComparedKey): void {
-    const name = nameOf(key);
-    if (name.search(STATE) < 0 || this.jobOf(name) !== undefined) return;
-    const values = [restored?.value, present?.value].filter((each) => each instanceof Uint8Array);
-    const matches = [...name.matchAll(STATE)];
-    const found = matches.find(({ index, 1: state = '' }, i) => {
-      if (state !== 'dead/' && state !== 'ids/') return true;
-      // These two are common words, and may even be the name of a queue. So the value decides.
-      if (matches[i + 1]?.index === index + state.length) return false;
-      return values.map(nameOf).some((text) => (state === 'ids/' ? HINT.test(text) : isJob(text)));
-    });
-    if (found !== undefined) this.folders.add(name.slice(0, found.index + 1));
+  notice(name: string, values: readonly Uint8Array[]): void {
+    const folder = this.jobOf(name) ? undefined : queueOf(name, values);
+    if (folder !== undefined) this.folders.add(folder);
   }
 
   jobOf(name: string): JobKey | undefined {
