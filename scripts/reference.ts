@@ -105,7 +105,7 @@ A path that begins with \`~/\` is below the home folder, wherever it is written;
 folder in the working directory that is really called \`~\` or so goes first, and the start says that it is used.
 The file also takes an option of a section by the name of its flag, as in \`backup_folder\` for \`backup.storage.folder\`.
 Several values are one text with commas, in the file a list too; \`*\` needs quotes there.
-Sizes take units, which are powers of 1024 (\`64MB\`, \`1.5GiB\`), durations are \`<integer>(ms|s|m|h|d)\`.
+Sizes take units, which are powers of 1024 (\`64MB\`, \`1.5GiB\`), and so do [durations](values.md#durations) (\`500ms\`, \`1h30m\`).
 
 \`\`\`yaml
 # kvstore.yaml

@@ -60,7 +60,7 @@ export type {
   SetOptions,
   WriteConditions,
 } from './model/options.ts';
-export type { ReadTime } from './model/read-time.ts';
+export type { Instant, ReadTime } from './model/read-time.ts';
 export type { Page, PageOptions } from './model/page.ts';
 export type { ByteSource } from './model/parts.ts';
 export type { MergePatch, PatchOptions } from './keys/patch.ts';

@@ -182,7 +182,7 @@ test.each([
   ['put a 1 b yes --json', 'the value of b: line 1, column 1: this is not valid JSON'],
   ['put a 1 --json --content-type text/plain', '--json cannot be combined with --content-type'],
   ['put a 1 --lease 0', '--lease must be at least 1'],
-  ['put a 1 --ttl 0.0004', 'not a whole number of milliseconds'],
+  ['put a 1 --ttl 0.0004', 'in whole milliseconds'],
   ['put a 1 --tag x=1 --tag x=2', 'the tag x is given twice'],
   ['get a --revision 0', '--revision must be at least 1'],
   ['get a --timeout 0', '--timeout must be 1ms to 24d'],

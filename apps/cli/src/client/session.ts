@@ -1,6 +1,6 @@
 /** The context of a client command: the store that its options select, and its output. */
 import { type Arguments, type Options, UsageError } from '@kvstore/config';
-import { addressWithoutSecrets } from '@kvstore/std';
+import { addressWithoutSecrets, DURATION_FORMS, parseDuration } from '@kvstore/std';
 import { CommandError } from '../command-error.ts';
 import {
   type Duration,
@@ -240,10 +240,9 @@ export function secondsOf(text: string, what: string): number {
 
 /** Parses a duration such as `30s`, or a plain number of seconds. */
 export function durationOf(text: string): Duration {
-  // Reject fractions of a millisecond. Such a time to live could be rounded to 0, which means
-  // "never expires".
-  if (/^\d+\.\d{3,}[1-9]0*$/.test(text)) {
-    throw new UsageError(`${text} seconds is not a whole number of milliseconds`);
-  }
-  return /^\d+(\.\d+)?$/.test(text) ? Number(text) : (text as Duration);
+  const ms = parseDuration(text);
+  if (ms !== undefined) return `${ms}ms`;
+  throw new UsageError(
+    `${JSON.stringify(text)} is not a duration: write ${DURATION_FORMS}, in whole milliseconds`,
+  );
 }

@@ -131,7 +131,7 @@ const cases: Case[] = [
   ['a lease that is none', `${KEYS}a?lease=x`, 'INVALID_ARGUMENT', /lease must be/, put()],
   ['a lease that is not there', `${KEYS}a?lease=1`, 'LEASE_NOT_FOUND', /no such lease/, put()],
   ['a lease and a time to live', `${KEYS}a?lease=1&ttl=5s`, 'INVALID_ARGUMENT', /not both/, put()],
-  ...['0', '-1', '1.5s', '', '9223372036854775808', '1w', '1 s', '36501d'].map((ttl): Case => [
+  ...['0', '-1', '1.5ms', '', '9223372036854775808', '1y', '1 s', '36501d'].map((ttl): Case => [
     `the time to live "${ttl}"`,
     `${KEYS}a?ttl=${encodeURIComponent(ttl)}`,
     'INVALID_ARGUMENT',

@@ -1,10 +1,9 @@
 /** Typed values of query parameters. Throws `FailureException`, answered as INVALID_ARGUMENT. */
 import type { Consistency } from '@kvstore/cluster-client';
 import { failure, FailureException, Limits } from '@kvstore/contract';
-import { parseDuration } from '@kvstore/options';
 import { DEFAULT_NAMESPACE, sortedTags } from '@kvstore/service';
 import type { Tag } from '@kvstore/state-machine';
-import { revision, type Revision } from '@kvstore/std';
+import { DURATION_FORMS, parseDuration, revision, type Revision } from '@kvstore/std';
 import type { Query } from './query.ts';
 import { queryOf } from './request-target.ts';
 
@@ -28,9 +27,7 @@ export function peekTimeoutMs(target: string): number {
 export function durationOf(query: Query, name: string): number | undefined {
   const text = query.get(name);
   if (text === undefined) return undefined;
-  return (
-    parseDuration(text) ?? refuseParameter(`${name} must be a duration, <integer>(ms|s|m|h|d)`)
-  );
+  return parseDuration(text) ?? refuseParameter(`${name} must be a duration: ${DURATION_FORMS}`);
 }
 
 const INTEGER = /^\d{1,16}$/;

@@ -3,7 +3,7 @@ import { parseOptions } from './arguments.ts';
 test("the restore point is parsed, and the node's options are passed on", () => {
   expect(parseOptions(['--time', '2026-12-23T02:00:00+01:00', '--data-dir', 'new'])).toEqual({
     isList: false,
-    point: { time: '2026-12-23T02:00:00+01:00' },
+    point: { time: '2026-12-23T01:00:00.000Z' },
     nodeFlags: ['--data-dir=new'],
   });
 });

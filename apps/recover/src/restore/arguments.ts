@@ -1,6 +1,7 @@
 /** The command line of `kvstore restore`. */
 import { checkPositionals, type Options, readArguments, UsageError } from '@kvstore/config';
 import { BACKUP_ID, type RestoreRequest } from '@kvstore/contract';
+import { parseTime, TIME_FORMS } from '@kvstore/std';
 
 export const HELP = `Usage: kvstore restore [--data-dir DIR] [--time TIME | --revision N | --backup ID]
        kvstore restore --list [--from CLUSTER]
@@ -47,7 +48,6 @@ const OPTIONS: Options = {
   from: { value: 'CLUSTER' },
   help: { short: 'h' },
 };
-const TIME = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/;
 
 export type RestorePoint = Pick<RestoreRequest, 'time' | 'revision' | 'backup' | 'from'>;
 
@@ -63,12 +63,8 @@ export function parseOptions(line: readonly string[]):
   // The empty usage rejects all positional arguments.
   checkPositionals('', given.words);
   if (given.has('help')) return 'help';
-  const [time, backup] = [given.text('time'), given.text('backup')];
-  if (time !== undefined && !isTime(time)) {
-    throw new UsageError(
-      `--time must be a time with its zone, such as 2026-12-23T02:00:00Z, not ${time}`,
-    );
-  }
+  const [timeText, backup] = [given.text('time'), given.text('backup')];
+  const time = timeText === undefined ? undefined : isoTimeOf(timeText);
   if (backup !== undefined && !BACKUP_ID.test(backup)) {
     throw new UsageError(`--backup must be an id such as 20261223T020000Z-1042, not ${backup}`);
   }
@@ -81,8 +77,8 @@ export function parseOptions(line: readonly string[]):
   };
 }
 
-function isTime(text: string): boolean {
-  const [, day] = TIME.exec(text) ?? [];
-  // Check the day's round trip, because `Date` accepts February 30 as a day in March.
-  return day !== undefined && Date.parse(text) >= 0 && new Date(day).toISOString().startsWith(day);
+function isoTimeOf(text: string): string {
+  const ms = parseTime(text);
+  if (ms !== undefined) return new Date(ms).toISOString();
+  throw new UsageError(`--time must be a time with its zone, such as ${TIME_FORMS}, not ${text}`);
 }

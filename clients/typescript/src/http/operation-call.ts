@@ -340,8 +340,7 @@ function addQueryParameter(
 }
 
 function addTtlParameter(query: URLSearchParams, operation: string, ttl: unknown): void {
-  const isNumericString = typeof ttl === 'string' && /^\d+$/.test(ttl);
-  const ms = checkDuration(isNumericString ? Number(ttl) : ttl, 'ttl_seconds');
+  const ms = checkDuration(ttl, 'ttl_seconds');
   if (ttl !== 0) {
     query.append('ttl', `${ms}ms`);
     return;

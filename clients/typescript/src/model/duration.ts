@@ -1,11 +1,16 @@
-/** Durations as the store writes them: `'500ms'`, `'30s'`, `'15m'`, `'24h'`, `'7d'`; a number is seconds. */
-import { invalid, describeValue } from './checks.ts';
+/** Durations: a text such as `'500ms'` or `'1h30m'`, a `Temporal.Duration`, or a number of seconds. */
+import { DURATION_FORMS, parseDuration } from '../gen/duration-text.ts';
+import { invalid, describeValue, typeOf } from './checks.ts';
 
-export type Duration = number | `${number}${'ms' | 's' | 'm' | 'h' | 'd'}`;
+type Unit = 'ms' | 's' | 'm' | 'h' | 'd' | 'w';
 
-const UNIT_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
-const FORM = /^(\d+)(ms|s|m|h|d)$/;
+export type Duration =
+  | number
+  | `${number}${Unit}`
+  | `${number}${Unit}${string}${Unit}`
+  | { readonly [Symbol.toStringTag]: 'Temporal.Duration' };
 
+const DAY_MS = 86_400_000;
 /** Timers fire at once above 2^31 ms. */
 const TIMEOUT_DAYS_MAX = 24;
 
@@ -18,9 +23,7 @@ export function checkDuration(duration: unknown, name?: string): number {
   const ms = parsed(duration);
   const given = (): string => `${name === undefined ? '' : `${name}: `}${describeValue(duration)}`;
   if (!(ms >= 0 && ms <= Number.MAX_SAFE_INTEGER)) {
-    throw invalid(
-      `${given()} is not a duration: write '500ms', '30s', '15m', '24h', '7d', or a number of seconds`,
-    );
+    throw invalid(`${given()} is not a duration: write ${DURATION_FORMS}, in whole milliseconds`);
   }
   // Reject a duration that rounds to 0, which would mean that a key never expires.
   if (ms > 0 && Math.round(ms) === 0) throw invalid(`${given()} is less than a millisecond`);
@@ -29,7 +32,7 @@ export function checkDuration(duration: unknown, name?: string): number {
 
 export function checkTimeout(duration: unknown, name: string): void {
   const ms = checkDuration(duration, name);
-  if (ms > 0 && ms <= TIMEOUT_DAYS_MAX * UNIT_MS.d) return;
+  if (ms > 0 && ms <= TIMEOUT_DAYS_MAX * DAY_MS) return;
   throw invalid(`${name} must be 1 ms to ${TIMEOUT_DAYS_MAX} days, not ${describeValue(duration)}`);
 }
 
@@ -37,11 +40,11 @@ export function checkTimeout(duration: unknown, name: string): void {
 export function wholeSeconds(ttl: Duration): number {
   const ms = checkDuration(ttl, 'ttl');
   if (ms % 1_000 === 0) return ms / 1_000;
-  throw invalid(`${ttl} is not a valid time to live: this operation needs whole seconds`);
+  throw invalid(`${ms}ms is not a valid time to live: this operation needs whole seconds`);
 }
 
 function parsed(duration: unknown): number {
   if (typeof duration === 'number') return duration * 1_000;
-  const [, count, unit] = (typeof duration === 'string' && FORM.exec(duration)) || [];
-  return unit === undefined ? NaN : Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS];
+  const isText = typeof duration === 'string' || typeOf(duration) === 'Temporal.Duration';
+  return isText ? (parseDuration(String(duration)) ?? NaN) : NaN;
 }

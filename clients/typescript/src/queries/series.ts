@@ -15,12 +15,18 @@ import {
   invalid,
   rule,
   type Rules,
-  typeOf,
 } from '../model/checks.ts';
 import { checkDuration, type Duration, millisecondsOf, wholeSeconds } from '../model/duration.ts';
 import { type Checked, checkGuards } from '../model/guards.ts';
 import { CALL_RULES, type CallOptions } from '../model/options.ts';
-import { checkReadTime, type ReadTime, timeField } from '../model/read-time.ts';
+import {
+  checkReadTime,
+  epochMsOf,
+  type Instant,
+  isoTimeOf,
+  type ReadTime,
+  timeField,
+} from '../model/read-time.ts';
 import { type Caller, replyPages } from './analytics.ts';
 import { SampleClock } from './sample-clock.ts';
 
@@ -38,7 +44,7 @@ export interface NewSample {
    * By default the time of the call, by the clock of this machine. A sample without a time never
    * replaces another.
    */
-  readonly time?: Date | number;
+  readonly time?: Instant | number;
   readonly value: number;
 }
 
@@ -50,9 +56,9 @@ export interface AppendOptions extends CallOptions {
 
 /** A number is milliseconds since 1970. */
 export interface TimeRange {
-  readonly from?: Date | number;
+  readonly from?: Instant | number;
   /** The exclusive end of the range. */
-  readonly to?: Date | number;
+  readonly to?: Instant | number;
 }
 
 /** The options of a read. `timeout` applies to each page separately. */
@@ -75,10 +81,13 @@ const SAMPLES_SEPARATOR = '/@samples/';
 const PAGE_SIZE = 10_000;
 
 const checkMilliseconds = rule(
-  'a Date, or whole milliseconds since 1970',
-  (time) =>
-    (typeof time === 'number' || typeOf(time) === 'Date') && Number.isSafeInteger(Number(time)),
+  'a Date, a Temporal.Instant, or whole milliseconds since 1970',
+  (time) => Number.isSafeInteger(msOf(time)),
 );
+
+function msOf(time: unknown): number {
+  return typeof time === 'number' ? time : epochMsOf(time);
+}
 
 function checkTime(time: unknown, name: string): void {
   checkMilliseconds(time, name);
@@ -159,7 +168,7 @@ export class Series {
     return samples.map(({ time, value }) =>
       time === undefined
         ? { time_ms: nextTimeMs++, value, keep_others: true }
-        : { time_ms: Number(time), value },
+        : { time_ms: msOf(time), value },
     );
   }
 
@@ -186,8 +195,8 @@ export class Series {
       limit: Math.min(limit, PAGE_SIZE),
       revision,
       ...timeField(storedAt),
-      from: from === undefined ? '' : String(Number(from)),
-      to: to === undefined ? '' : String(Number(to)),
+      from: from === undefined ? '' : boundOf(from),
+      to: to === undefined ? '' : boundOf(to),
       step: step === undefined ? '' : `${millisecondsOf(step)}ms`,
       ...(aggregate !== undefined && { aggregate }),
       ...(reverse === true && { reverse }),
@@ -248,12 +257,9 @@ export class Series {
   }
 }
 
-/**
- * Formats a bound for a delete. A `Date` is sent in ISO 8601, because a delete refuses short
- * numbers, which may have been meant as seconds.
- */
-function boundOf(time: Date | number): string {
-  return typeof time === 'object' ? time.toISOString() : String(time);
+/** An instant is sent in ISO 8601, because the store may take a short number for seconds. */
+function boundOf(time: Instant | number): string {
+  return typeof time === 'object' ? isoTimeOf(time) : String(time);
 }
 
 /**

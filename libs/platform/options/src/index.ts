@@ -54,4 +54,4 @@ export {
   textOrList,
   texts,
 } from './option-type.ts';
-export { parseByteSize, parseDuration, parseTime } from './units.ts';
+export { parseByteSize } from './units.ts';

@@ -3,8 +3,8 @@
  * describes it. A number or boolean from YAML is converted to text before it is parsed.
  */
 import { isIP } from 'node:net';
-import { isNodeId, parseHostPort, parseJsonText } from '@kvstore/std';
-import { parseByteSize, parseDuration } from './units.ts';
+import { isNodeId, parseDuration, parseHostPort, parseJsonText } from '@kvstore/std';
+import { parseByteSize } from './units.ts';
 import { HOST_EXPECTED, hostValue } from './host-value.ts';
 
 export interface OptionType<T> {

@@ -1,38 +1,4 @@
-import { parseByteSize, parseDuration } from './units.ts';
-
-describe('durations', () => {
-  test.each([
-    ['0', 0],
-    ['1', 1_000],
-    ['250ms', 250],
-    ['5s', 5_000],
-    ['2m', 120_000],
-    ['1h', 3_600_000],
-    ['7d', 604_800_000],
-  ])('%s is read as %d ms', (text, expected) => {
-    expect(parseDuration(text)).toBe(expected);
-  });
-
-  test.each([
-    '',
-    '-1',
-    '+1',
-    '1.5s',
-    '1e3',
-    ' 1s',
-    '1s ',
-    '1 s',
-    '1w',
-    's',
-    '0x10',
-    '9223372036854775808',
-    '9007199254740991d',
-    '1S',
-    '١',
-  ])('%p is not a duration', (text) => {
-    expect(parseDuration(text)).toBeUndefined();
-  });
-});
+import { parseByteSize } from './units.ts';
 
 describe('byte sizes', () => {
   test.each([

@@ -75,6 +75,14 @@ export { clientTokenIn, tokensIn } from './token-text.ts';
 export { foldUsername, isUsername, USERNAME_FORM } from './username.ts';
 export { decodeName, decodeUtf8, encodeName, encodeUtf8 } from './utf8.ts';
 export { DURATION_FORMS, parseDuration } from './values/duration-text.ts';
+export { isWeekday, normalizeTimestamp } from './values/time-spellings.ts';
+export {
+  type DateTimeReading,
+  isDate,
+  parseTime,
+  readDateTime,
+  TIME_FORMS,
+} from './values/time-text.ts';
 export {
   BYTES_TYPE,
   foreignCharsetOf,

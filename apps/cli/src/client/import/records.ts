@@ -4,7 +4,7 @@
  * and `place` is its location in the file, for error messages.
  */
 import { isUtf8 } from 'node:buffer';
-import { crc32c } from '@kvstore/std';
+import { crc32c, parseTime } from '@kvstore/std';
 import { type JsonMember, membersOf } from '../json-text.ts';
 import { quoted } from '../quoted.ts';
 import { Fields } from './fields.ts';
@@ -142,16 +142,11 @@ function expiryOf(fields: KvstoreFields): Pick<Imported, 'ttlMs' | 'expiresAt'> 
   return ttlMs === 0 ? {} : { ttlMs };
 }
 
-const ISO_TIME = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d:\d\d(?:[.]\d{1,9})?(?:Z|[+-]\d\d:\d\d)$/;
-
 function timeOf(fields: KvstoreFields, name: 'expires_at' | (typeof TIMES)[number]) {
   const text = fields.text(name);
   if (text === undefined) return undefined;
-  const time = Date.parse(text);
-  const day = ISO_TIME.exec(text)?.[1];
-  // `Date` accepts February 30 as a day in March, so check the round trip.
-  const isTime = day !== undefined && time >= 0 && new Date(day).toISOString().startsWith(day);
-  return isTime ? time : fields.refuseInvalid(name, 'a time such as 2026-01-02T03:04:05Z');
+  const time = parseTime(text) ?? -1;
+  return time >= 0 ? time : fields.refuseInvalid(name, 'a time such as 2026-01-02T03:04:05Z');
 }
 
 const CONSUL_INDEXES = ['createindex', 'modifyindex', 'lockindex'] as const;

@@ -7,6 +7,7 @@
  */
 import { crc32 } from 'node:zlib';
 import { UsageError } from '@kvstore/config';
+import { isDate, isWeekday, normalizeTimestamp } from '@kvstore/std';
 import { columnNameOrPosition, type Row, usedCellCount } from '../csv/csv-file.ts';
 import { isNumber, NO_VALUE, unitOf } from '../csv/numbers.ts';
 import { formatOption } from '../csv/options.ts';
@@ -14,8 +15,6 @@ import { Unreadable } from '../import/imported.ts';
 import { quoted } from '../quoted.ts';
 import type { Layout } from './layout.ts';
 import { nameOf } from './table.ts';
-import { isWeekday, normalizeTimestamp } from './time-spellings.ts';
-import { isDate } from './times.ts';
 
 export interface LabelOptions {
   /** The name of the series, or the prefix of all series names. */

@@ -14,6 +14,7 @@
  * Invariant: only a title is ignored. That is the rows above the header or, without a header, above
  * the first row that may be a sample.
  */
+import { isDate, isWeekday, normalizeTimestamp } from '@kvstore/std';
 import {
   indexOfColumn,
   isBorder,
@@ -29,8 +30,6 @@ import { isNumber, NO_VALUE } from '../csv/numbers.ts';
 import { Unreadable } from '../import/imported.ts';
 import { cellsOf, nameOf, type Table } from './table.ts';
 import { checkTimeParts, type TimePartOptions, findTimePartColumns } from './time-parts.ts';
-import { isWeekday, normalizeTimestamp } from './time-spellings.ts';
-import { isDate } from './times.ts';
 
 export interface LayoutOptions extends TimePartOptions {
   /** A column name, or a 1-based position. */

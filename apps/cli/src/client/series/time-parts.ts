@@ -7,11 +7,11 @@
  *
  * Invariant: a column that looks like such a part is either read or reported.
  */
+import { isDate } from '@kvstore/std';
 import { usedCellCount } from '../csv/csv-file.ts';
 import type { CsvOptions } from '../csv/options.ts';
 import { refuseDoubts, Unreadable } from '../import/imported.ts';
 import { cellsOf, nameOf, type Table } from './table.ts';
-import { isDate } from './times.ts';
 
 export interface TimePartOptions extends CsvOptions {
   /** A column name or 1-based position, or a comma-separated list of them. */

@@ -6,14 +6,14 @@ import { quoted } from '../quoted.ts';
 const DAY_MS = 86_400_000;
 const CACHED_DAYS_MAX = 50_000;
 /**
- * Zone abbreviations are rejected: `Intl` reads BST as Bangladesh, and applies summer time to PST
- * but not to EST.
+ * Zone abbreviations are rejected: BST may be Britain or Bangladesh, and EST may or may not include
+ * summer time.
  */
 const ABBREVIATION = /^(?!UTC|GMT)[a-z]{2,3}T$/i;
 
 export class TimeZone {
-  readonly #format: Intl.DateTimeFormat;
-  /** Caches the offsets in force around each day, because `Intl` is too slow to call for each sample. */
+  readonly #name: string;
+  /** Caches the offsets in force around each day, because `Temporal` is too slow to call for each sample. */
   readonly #offsets = new LRUCache<number, readonly number[]>({ max: CACHED_DAYS_MAX });
 
   /** Throws `UsageError`. */
@@ -24,7 +24,7 @@ export class TimeZone {
       );
     }
     try {
-      this.#format = new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' });
+      this.#name = new Temporal.ZonedDateTime(0n, timeZone).timeZoneId;
     } catch {
       throw new UsageError(
         `--time-zone ${quoted(timeZone)} is unknown: write UTC, a name such as Europe/Berlin, or +01:00`,
@@ -68,12 +68,7 @@ export class TimeZone {
   }
 
   #offsetAt(time: number): number {
-    return offsetMs(this.#format.format(time).split('GMT')[1] ?? '');
+    const instant = Temporal.Instant.fromEpochMilliseconds(time);
+    return instant.toZonedDateTimeISO(this.#name).offsetNanoseconds / 1e6;
   }
-}
-
-/** Parses an offset such as `+01`, `-0330` or `+05:45`. Returns 0 for `Z` and `UTC`. */
-export function offsetMs(text: string): number {
-  const [hours = 0, minutes = 0, seconds = 0] = text.match(/\d\d/g)?.map(Number) ?? [];
-  return (text.includes('-') ? -1_000 : 1_000) * (3_600 * hours + 60 * minutes + seconds);
 }

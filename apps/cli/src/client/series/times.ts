@@ -5,10 +5,9 @@
  */
 import { UsageError } from '@kvstore/config';
 import { Limits } from '@kvstore/contract';
-import { parseTime } from '@kvstore/options';
+import { assertNever, type DateTimeReading, normalizeTimestamp, readDateTime } from '@kvstore/std';
 import { quoted } from '../quoted.ts';
-import { normalizeTimestamp } from './time-spellings.ts';
-import { offsetMs, type TimeZone } from './time-zone.ts';
+import type { TimeZone } from './time-zone.ts';
 
 /** `date` reads a number as YYYYMMDD, and `excel` as the day count of a spreadsheet. */
 export const TIME_UNITS = ['s', 'ms', 'us', 'ns', 'date', 'excel'] as const;
@@ -33,32 +32,11 @@ const DECIMAL_SHIFT_TO_MS = { s: 3, ms: 0, us: -3, ns: -6 };
 /** The serial number of 1970-01-01 in spreadsheets. */
 const EXCEL_EPOCH_DAYS = 25_569;
 const DAY_MS = 86_400_000;
-const MONTHS =
-  'january february march april may june july august september october november december'.split(
-    ' ',
-  );
 
 const NUMBER = /^(\d+)(?:[.,](\d+))?$/;
 /** YYYYMMDD, optionally followed by hh, hhmm or hhmmss. */
 const COMPACT_DATE = /^((?:19|20)\d\d)(0[1-9]|1[0-2])([0-3]\d)(?:(\d\d)(\d\d)?(\d\d)?)?$/;
 const COMPACT_DATE_AND_TIME = /^(\d{4})(\d\d)(\d\d)[ T](.+)$/;
-const DATES = [
-  // 2026-12-27
-  /^(?<year>\d{4})[-/.](?<month>\d\d?)[-/.](?<day>\d\d?)/,
-  // 01/02/2026. Only this form is ambiguous, and only it captures `separator`.
-  /^(?<day>\d\d?)(?<separator>[-/.])(?<month>\d\d?)\k<separator>(?<year>\d{4})/,
-  // 27 Dec 2026
-  /^(?<day>\d\d?)[ -](?<month>[a-z]{3,9})[ -](?<year>\d{4})/i,
-  // December 27, 2026
-  /^(?<month>[a-z]{3,9}) (?<day>\d\d?),? (?<year>\d{4})/i,
-];
-/**
- * Matches the time of day after a date. Captures the hour, minute, second, fraction, the A or P of
- * AM or PM, and the remaining text, which should be an offset.
- */
-const TIME_OF_DAY =
-  /^(?:T|,?\s+)(\d\d?)(?::(\d\d)(?::(\d\d)(?:[.,](\d+))?)?)?(?:\s?([AP])\.?M\.?)?\s?(.*)$/i;
-const OFFSET = /^(?:Z|UTC|GMT|(?:UTC|GMT)?[+-](?:[01]\d|2[0-3])(?::?[0-5]\d)?)$/i;
 /** A date such as 27/12/26. */
 const SHORT_YEAR = /^\d\d?([-/. ])(?:\d\d?|[a-z]{3,9})\1\d\d(?!\d)/i;
 /** A number such as 1.79E+12. */
@@ -69,10 +47,6 @@ const MILLISECOND_DIGITS = 13;
 const INVALID_TIME: Instants = [NaN];
 const FORMAT_HINT =
   'write milliseconds since 1970, above 0, or a time such as 2026-12-27T12:00:00Z';
-
-export function isDate(text: string): boolean {
-  return DATES.some((pattern) => pattern.test(text));
-}
 
 /** An invalid time. The message tells the user how to fix it. */
 class InvalidTimeError extends Error {}
@@ -189,52 +163,11 @@ export class TimeReader {
   }
 
   #parseDateTime(text: string): Instants {
-    const date = DATES.find((pattern) => pattern.test(text))?.exec(text);
-    if (!date) throw new InvalidTimeError(remedyFor(text));
-    const afterDate = text.slice(date[0].length);
-    const timeOfDay = TIME_OF_DAY.exec(afterDate === '' ? 'T00:00' : afterDate);
-    if (!timeOfDay) throw new InvalidTimeError(remedyFor(text));
-    const [, hour = '', minute, second = '00', fraction = '', meridiem, offset = ''] = timeOfDay;
-    if (minute === undefined && meridiem === undefined)
-      throw new InvalidTimeError('write the time of day with a colon, as in 13:00');
-    const day = this.#formatDay(date.groups ?? {});
-    // Parse the time as if it were UTC. The fraction of a second and the offset or zone are applied
-    // below.
-    const startOfSecondMs = parseTime(
-      `${day}T${padded(to24Hour(Number(hour), meridiem))}:${minute ?? '00'}:${second}Z`,
-    );
-    if (startOfSecondMs === undefined) {
-      const isDay = parseTime(`${day}T00:00:00Z`) !== undefined;
-      throw new InvalidTimeError(
-        isDay ? 'there is no such time of day' : `the calendar has no day ${day} (year-month-day)`,
-      );
-    }
-    const localAsUtcMs = startOfSecondMs + this.#shiftDecimal('0', fraction, DECIMAL_SHIFT_TO_MS.s);
-    if (offset === '') return this.#resolveLocal(localAsUtcMs);
-    if (OFFSET.test(offset)) return [localAsUtcMs - offsetMs(offset)];
-    throw new InvalidTimeError(
-      `${quoted(offset)} is not an offset such as Z or +01:00: replace it, or remove it and add --time-zone`,
-    );
-  }
-
-  /** Returns the date as YYYY-MM-DD. `groups` are those of a pattern in `DATES`. */
-  #formatDay(groups: Readonly<Record<string, string>>): string {
-    const { year = '', month = '', day = '', separator } = groups;
-    const isAmbiguous = separator !== undefined;
-    const order = isAmbiguous ? this.#dateOrderFor(separator) : undefined;
-    // The pattern captures the first number as `day`, but in this order that number is the month.
-    if (order === 'mdy') return `${year}-${padded(day)}-${padded(month)}`;
-    return `${year}-${padded(monthNumber(month))}-${padded(day)}`;
-  }
-
-  /** With dots, as in 01.02.2026, the day is first by default. */
-  #dateOrderFor(separator: string): (typeof DATE_ORDERS)[number] {
-    const order = this.#useOption('dateOrder');
-    if (order !== undefined) return order;
-    if (separator === '.') return 'dmy';
-    throw new InvalidTimeError(
-      'say whether the day or the month is first, with --date-order dmy or --date-order mdy',
-    );
+    const read = readDateTime(text, () => this.#useOption('dateOrder'));
+    if (read.kind !== 'time') throw new InvalidTimeError(remedyFor(read, text));
+    const { localMs, offsetMs, isTruncated } = read;
+    this.hasTruncated ||= isTruncated;
+    return offsetMs === undefined ? this.#resolveLocal(localMs) : [localMs - offsetMs];
   }
 
   /** Converts a local time to instants in the zone of `--time-zone`. */
@@ -253,12 +186,26 @@ export class TimeReader {
   }
 }
 
-/** Converts `12`, `Dec` or `December` to 12. An unknown name gives 0, which fails to parse. */
-function monthNumber(month: string): number {
-  return Number(month) || MONTHS.findIndex((name) => name.startsWith(month.toLowerCase())) + 1;
+function remedyFor(fault: Exclude<DateTimeReading, { kind: 'time' }>, text: string): string {
+  switch (fault.kind) {
+    case 'unknown-format':
+      return formatRemedyFor(text);
+    case 'unknown-order':
+      return 'say whether the day or the month is first, with --date-order dmy or --date-order mdy';
+    case 'no-colon':
+      return 'write the time of day with a colon, as in 13:00';
+    case 'no-such-day':
+      return `the calendar has no day ${fault.part} (year-month-day)`;
+    case 'no-such-time':
+      return 'there is no such time of day';
+    case 'no-such-offset':
+      return `${quoted(fault.part)} is not an offset such as Z or +01:00: replace it, or remove it and add --time-zone`;
+    default:
+      return assertNever(fault);
+  }
 }
 
-function remedyFor(text: string): string {
+function formatRemedyFor(text: string): string {
   if (SHORT_YEAR.test(text)) return 'write the year with four digits';
   if (EXPONENT.test(text))
     return 'a spreadsheet has probably rounded it, so save the column with all its digits';
@@ -310,18 +257,4 @@ function unitAdvice(number: string): string {
   return /^4\d{4}$/.test(number)
     ? 'it looks like a spreadsheet date, so add --time-unit excel'
     : 'if it is a year, a month or a count, write a full date';
-}
-
-/**
- * Converts an hour to the 24-hour clock. `meridiem` is the A of AM, or the P of PM. Returns NaN for
- * an hour such as 13 PM, so that the time fails to parse.
- */
-function to24Hour(hour: number, meridiem: string | undefined): number {
-  if (meridiem === undefined) return hour;
-  if (hour > 12) return NaN;
-  return (hour % 12) + (meridiem.toUpperCase() === 'P' ? 12 : 0);
-}
-
-function padded(number: number | string): string {
-  return String(number).padStart(2, '0');
 }

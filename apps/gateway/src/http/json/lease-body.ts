@@ -1,6 +1,6 @@
 /** The JSON body for a lease: `ttl` is a duration such as "30s", or a number of seconds. */
 import { FieldError } from '@kvstore/api';
-import { parseDuration } from '@kvstore/options';
+import { parseDuration } from '@kvstore/std';
 
 export function leaseBody(body: unknown): unknown {
   if (typeof body !== 'object' || body === null || !Object.hasOwn(body, 'ttl')) return body;
@@ -14,5 +14,5 @@ export function leaseBody(body: unknown): unknown {
 function secondsOf(text: string): number {
   const seconds = (parseDuration(text) ?? NaN) / 1_000;
   if (Number.isInteger(seconds)) return seconds;
-  throw new FieldError('The ttl must be a duration of whole seconds, <integer>(s|m|h|d).');
+  throw new FieldError('The ttl must be a duration of whole seconds, such as 30s or 1h30m.');
 }

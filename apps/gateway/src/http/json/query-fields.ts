@@ -15,7 +15,7 @@ import {
   type Route,
 } from '@kvstore/api';
 import { failure, FailureException } from '@kvstore/contract';
-import { parseDuration } from '@kvstore/options';
+import { parseDuration } from '@kvstore/std';
 import { refuseEmptyTime } from '../parameters.ts';
 import type { ParameterTable, Query } from '../query.ts';
 import { checkBounds } from './missing-values.ts';
@@ -126,7 +126,7 @@ function parseSeconds(text: string, name: string): number {
   if (text === 'none') return 0;
   const seconds = (parseDuration(text) ?? NaN) / 1_000;
   if (Number.isInteger(seconds) && seconds > 0) return seconds;
-  return refuseParameter(name, 'none, or a duration of whole seconds, <integer>(s|m|h|d)');
+  return refuseParameter(name, 'none, or a duration of whole seconds, such as 30s or 1h30m');
 }
 
 function refuseMissing(name: string, type: FieldSchema['type']): never {

@@ -18,7 +18,7 @@ export interface Parameter {
 type ParameterDoc = Pick<Parameter, 'description' | 'schema'>;
 type Fields = Readonly<Record<string, unknown>>;
 
-const DURATION: Schema = { type: 'string', pattern: '^[0-9]{1,16}(ms|s|m|h|d)?$' };
+const DURATION: Schema = { type: 'string' };
 const formatSeconds = (ms: number): string => `\`${ms / 1_000}s\``;
 const COUNT: Schema = { type: 'integer', minimum: 0 };
 
@@ -72,12 +72,12 @@ const DOCS_BY_MESSAGE: Readonly<Record<string, ParameterDoc>> = {
   'PutRequest.ttl': {
     description:
       'The time to live of the key: a duration such as `30m`, or `keep` to leave it unchanged. Default: the key does not expire.',
-    schema: { type: 'string', pattern: `${String(DURATION['pattern'])}|^keep$` },
+    schema: DURATION,
   },
   'PatchRequest.ttl': {
     description:
       'The new time to live, counted from now: a duration of whole seconds such as `30m`, or `none` to remove it. Required if the request has no body.',
-    schema: { type: 'string', pattern: '^[0-9]{1,16}(s|m|h|d)?$|^none$' },
+    schema: DURATION,
   },
 };
 

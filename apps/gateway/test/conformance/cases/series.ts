@@ -146,13 +146,13 @@ export const seriesDelete: OperationCases = {
       { ask: { name, to: '2026-01-02T00:00Z' }, reply: { revision: 2 } },
       { ask: { name, from: '0' }, reply: { deleted: 2, revision: 3 } },
     ],
-    'a range that is missing, empty or in seconds is refused': [
+    'a range that is missing, empty or a short number is refused': [
       { ask: { name }, reply: 'INVALID_ARGUMENT', says: /from or to is required/ },
       { ask: { name, from: `${T}`, to: `${T}` }, reply: 'INVALID_ARGUMENT' },
       { ask: { name, from: `${T}`, to: '' }, reply: 'INVALID_ARGUMENT', says: /is empty/ },
       { ask: { name, from: '2027' }, reply: 'INVALID_ARGUMENT', says: /or a date/ },
       { ask: { name, to: '20200101000000' }, reply: 'INVALID_ARGUMENT', says: /or a date/ },
-      { ask: { name, from: `${T / 1_000}` }, reply: 'INVALID_ARGUMENT', says: /like seconds/ },
+      { ask: { name, from: '2026122302' }, reply: 'INVALID_ARGUMENT', says: /or a date/ },
     ],
   },
 };

@@ -38,6 +38,7 @@ import {
   type Stamp,
   stampTags,
 } from '@kvstore/state-machine';
+import { parseTime } from '@kvstore/std';
 import { blockKey, HOUR_MS, seriesKeyPrefix, spanOf } from './block-key.ts';
 import { BlockScan, LINEARIZABLE_FIELDS, type StoredBlock } from './block-scan.ts';
 import { BLOCK_CONTENT_TYPE, encodeBlock, type Sample, uniqueSalt } from './block.ts';
@@ -82,7 +83,7 @@ export const deleteSamples: Handler<'SeriesDelete'> = async (request, context) =
 
 /**
  * Refuses missing, empty and implausible bounds, which could delete far more than was meant. An
- * empty bound may come from an unset shell variable. A short number may be a year or seconds, but
+ * empty bound may come from an unset shell variable. A short number may be a year or a date, but
  * would be read as milliseconds.
  */
 function checkBounds(request: RangeFields): void {
@@ -93,9 +94,9 @@ function checkBounds(request: RangeFields): void {
     const text = request[field];
     if (text === undefined) continue;
     if (text === '') refuseField(`${field} is empty: specify a time, or omit it for an open range`);
-    if (/^\d+$/.test(text) && !PLAUSIBLE_MILLISECONDS.test(text)) {
+    if (/^\d+$/.test(text) && !PLAUSIBLE_MILLISECONDS.test(text) && !parseTime(text)) {
       refuseField(
-        `${field} is ${text.slice(0, 32)}, which looks like seconds or a date: write milliseconds since 1970 with 13 digits, or a time in ISO 8601`,
+        `${field} is ${text.slice(0, 32)}, which may be seconds or a date: write milliseconds since 1970 with 13 digits, or a time in ISO 8601`,
       );
     }
   }

@@ -7,7 +7,6 @@
  *   2. A bucket is computed whole, in one page.
  */
 import type { SeriesGetRequest } from '@kvstore/api';
-import { parseDuration } from '@kvstore/options';
 import {
   decodeCursor,
   encodeCursor,
@@ -20,7 +19,7 @@ import {
   encodeReadPoint,
 } from '@kvstore/service';
 import type { ReadPoint } from '@kvstore/state-machine';
-import { ByteReader, ByteWriter, DecodeError } from '@kvstore/std';
+import { ByteReader, ByteWriter, DecodeError, parseDuration } from '@kvstore/std';
 import { seriesKeyPrefix, TIME_END_MS } from './block-key.ts';
 import { BlockScan } from './block-scan.ts';
 import type { Sample } from './block.ts';
@@ -115,7 +114,7 @@ function bucketingOf({ step, aggregate }: SeriesGetRequest): Bucketing {
   }
   const stepMs =
     parseDuration(step) ||
-    refuseField('step must be a duration from 1ms to 2^53 ms, in ms, s, m, h or d, such as 5m');
+    refuseField('step must be a duration from 1ms to 2^53 ms, such as 5m or 1h30m');
   return { stepMs, aggregate: given ?? 'AVG' };
 }
 

@@ -1,5 +1,6 @@
 /** The fields `from` and `to` of a request. */
 import { refuseField, timeOf } from '@kvstore/service';
+import { parseTime } from '@kvstore/std';
 import { TIME_END_MS } from './block-key.ts';
 
 export interface RangeFields {
@@ -22,7 +23,8 @@ export function rangeOf(request: RangeFields): TimeRange {
 function boundOf(request: RangeFields, field: 'from' | 'to'): number | undefined {
   const text = request[field] ?? '';
   if (text === '') return undefined;
-  const time = /^\d+$/.test(text) ? Number(text) : timeOf(text, field);
+  // A series may begin in 1970, so a number that is no evident Unix time is milliseconds.
+  const time = /^\d+$/.test(text) ? (parseTime(text) ?? Number(text)) : timeOf(text, field);
   if (time >= 0 && time < TIME_END_MS) return time;
   return refuseField(
     `${field} must be between the years 1970 and 9999; a number is read as milliseconds`,

@@ -3,7 +3,7 @@
  * drop a write's condition or time to live. An unknown name is rejected with the nearest valid one
  * as a hint. A value of the wrong type is rejected too. Throws `FieldError`.
  */
-import { nearestName } from '@kvstore/std';
+import { nearestName, parseTime } from '@kvstore/std';
 import { withEmptyFieldsCleared } from '../clearable-fields.ts';
 import { FieldError } from '../field-error.ts';
 import { newMessage } from '../protobuf/decode-message.ts';
@@ -160,7 +160,7 @@ function decodeItem(
     case 'bool':
       return typeof value === 'boolean' ? value : refuseType(type, path);
     case 'time':
-      return timeOf(value) ?? refuseType(type, path);
+      return (typeof value === 'string' ? parseTime(value) : undefined) ?? refuseType(type, path);
     default:
       return decodeNumber(value, type, path);
   }
@@ -176,13 +176,6 @@ function decodeNumber(value: unknown, type: ScalarKind, path: string): number {
     return refuseType(type, path);
   const { min, max, shown: rangeText } = numberRange(type);
   return value >= min && value <= max ? value : refuse(`needs ${path}, ${rangeText}`);
-}
-
-const ISO_TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{1,9})?(Z|[+-]\d\d:\d\d)$/;
-
-function timeOf(value: unknown): number | undefined {
-  const time = typeof value === 'string' && ISO_TIME.test(value) ? Date.parse(value) : NaN;
-  return Number.isNaN(time) ? undefined : time;
 }
 
 function refuseType(type: FieldSchema['type'], path: string): never {

@@ -1,9 +1,6 @@
 /** Parses the timestamps in requests. */
-import { parseTime } from '@kvstore/options';
-import type { LogTimeMs } from '@kvstore/std';
+import { type LogTimeMs, parseTime, TIME_FORMS } from '@kvstore/std';
 import { refuseField } from './fields.ts';
-
-const EXAMPLES = '"2026-12-23T02:00:00Z", or "2026-12-23T02:00:00+01:00"';
 
 /**
  * Parses a time into milliseconds since 1970. A time without a time zone is refused, because client
@@ -16,7 +13,7 @@ export function timeOf(text: string, field: string): number {
   const date = text.trim().replace(/[t ]/, 'T');
   return refuseField(
     parseTime(`${date}Z`) === undefined
-      ? `${shown}, which is not a timestamp such as ${EXAMPLES}`
+      ? `${shown}, which is not a timestamp such as ${TIME_FORMS}`
       : `${shown}, which has no time zone: write "${date}Z" for UTC, or ${date}+01:00`,
   );
 }
