@@ -18,9 +18,6 @@ COPY . .
 RUN node scripts/bundle.mjs && node scripts/build-example.mjs dist/package/examples
 # The modes of a checkout depend on its umask, so they are set here: every user may read, and only root may write.
 RUN cp -r --parents LICENSE deploy docs scripts/compose* dist/package \
-    && for app in standalone node consensus storage gateway recover backup operator; do \
-      mkdir -p dist/package/apps/$app && ln -s ../../dist/$app dist/package/apps/$app/dist; \
-    done \
     && chmod -R u=rwX,go=rX dist/package \
     && install -D deploy/image/kvstore.sh /out/kvstore \
     && install deploy/image/entrypoint.sh /out/kvstore-entrypoint \
@@ -44,4 +41,4 @@ ENV UV_THREADPOOL_SIZE=8
 EXPOSE 8080 9090 2112
 HEALTHCHECK --interval=10s --timeout=5s --start-period=5m CMD ["kvstore-healthcheck"]
 ENTRYPOINT ["kvstore-entrypoint"]
-CMD ["apps/standalone/dist/main.js"]
+CMD ["dist/standalone/main.js"]

@@ -35,7 +35,6 @@ services:
     depends_on:
       secrets: { condition: service_completed_successfully }
     command:
-      - dist/cli/main.js
       - certificates
       - --to=/secrets/tls
       - nats=nats-1,nats-2,nats-3

@@ -16,7 +16,7 @@ x-environment: &environment
   KVSTORE_METRICS_PORT: '2112'
   # Only the containers share this network, and its ports are published on 127.0.0.1.
   KVSTORE_ISOLATED_NETWORK: 'true'
-  # The entry point passes this on as allowed_hosts, an option that 0.6.0 refuses.
+  # The entry point passes this on as allowed_hosts, unless it is empty.
   KV_ALLOWED_HOSTS: ${KVSTORE_ALLOWED_HOSTS-}
   # A healthy start prints only the URLs, which come from `init`.
   KVSTORE_QUIET_START: ${KVSTORE_QUIET_START-true}
@@ -72,7 +72,7 @@ x-service: &service
 
 x-consensus: &consensus
   <<: *service
-  command: ['apps/consensus/dist/main.js']
+  command: [consensus]
   # This metric appears once the node takes part in the cluster. One that has lost its volume never does.
   healthcheck:
     <<: *healthcheck
@@ -182,7 +182,7 @@ services:
 
   storage-1:
     <<: *service
-    command: ['apps/storage/dist/main.js']
+    command: [storage]
     environment:
       <<: *environment
       KVSTORE_NODE_ID: ${KVSTORE_NODE_1-node-1}
@@ -191,7 +191,7 @@ services:
     volumes: ['secrets:/secrets:ro', 'node-1:/data']
   storage-2:
     <<: *service
-    command: ['apps/storage/dist/main.js']
+    command: [storage]
     environment:
       <<: *environment
       KVSTORE_NODE_ID: ${KVSTORE_NODE_2-node-2}
@@ -200,7 +200,7 @@ services:
     volumes: ['secrets:/secrets:ro', 'node-2:/data']
   storage-3:
     <<: *service
-    command: ['apps/storage/dist/main.js']
+    command: [storage]
     environment:
       <<: *environment
       KVSTORE_NODE_ID: ${KVSTORE_NODE_3-node-3}
@@ -227,7 +227,7 @@ services:
 
   gateway-1: &gateway
     <<: *service
-    command: ['apps/gateway/dist/main.js']
+    command: [gateway]
     # It waits for no node to be healthy: it serves as soon as two of them are.
     depends_on:
       <<: *after-nats
@@ -293,7 +293,7 @@ services:
     depends_on:
       <<: *after-nats
       backups-folder: { condition: service_completed_successfully }
-    command: ['apps/backup/dist/main.js']
+    command: [backup-service]
     environment:
       <<: [*environment, *level-limit]
       KVSTORE_BACKUP_NAME: backup-1

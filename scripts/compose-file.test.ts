@@ -112,7 +112,7 @@ describe('the Compose files', () => {
     }
   });
 
-  test('the allowed hosts reach the gateways through the entry point, which earlier images ignore', () => {
+  test('the allowed hosts reach the gateways through the entry point', () => {
     write('.env', 'KVSTORE_ALLOWED_HOSTS=kv.example.com');
     const services = resolve();
     for (const name of GATEWAYS) {

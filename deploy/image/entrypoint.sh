@@ -22,7 +22,7 @@ if [ -n "${KV_COMPOSE_FEATURE_LEVEL_LIMIT-}" ]; then
   export KVSTORE_FEATURE_LEVEL_LIMIT="${KVSTORE_FEATURE_LEVEL_LIMIT:-$KV_COMPOSE_FEATURE_LEVEL_LIMIT}"
 fi
 
-# docker-compose.yml and the Helm chart use this name, because earlier images refuse the option.
+# docker-compose.yml and the Helm chart add their hosts to those of the user.
 if [ -n "${KV_ALLOWED_HOSTS-}" ]; then
   export KVSTORE_ALLOWED_HOSTS="${KVSTORE_ALLOWED_HOSTS:+$KVSTORE_ALLOWED_HOSTS,}$KV_ALLOWED_HOSTS"
 fi
@@ -33,8 +33,11 @@ case ${1-} in
     export KV_DEFAULT_HOST=0.0.0.0
     expect_probe
     ;;
-  node | consensus | storage | gateway | backup-service) expect_probe ;;
-  apps/standalone/* | apps/node/* | apps/consensus/* | apps/storage/* | apps/gateway/* | apps/backup/*) expect_probe ;;
+  node | consensus | storage | gateway | backup-service | dist/standalone/main.js) expect_probe ;;
+  apps/*/dist/main.js)
+    echo "kvstore: $1 was removed in version 0.8.0. Give a command in its place, such as node, gateway or backup-service: see kvstore --help." >&2
+    exit 2
+    ;;
 esac
 
 case ${1-} in

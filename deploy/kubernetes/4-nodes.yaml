@@ -55,7 +55,7 @@ spec:
         - name: kvstore
           image: "kvstore:latest"
           imagePullPolicy: IfNotPresent
-          args: [apps/node/dist/main.js]
+          args: [node]
           env:
             - name: KVSTORE_GATEWAY_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }

@@ -2,25 +2,22 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
-import { KEPT_CREATION_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
 import { kvstore, runCli } from '../support/command-line.ts';
 import { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const INDEX = { prefix: 'chat/', fields: ['create_revision'] };
-const HELD = { KVSTORE_FEATURE_LEVEL_LIMIT: String(KEPT_CREATION_LEVEL - 1) };
 /** Large enough to be stored in chunks. */
 const LARGE = 'large '.repeat(80_000);
 
 const directory = directoryForEachTest();
-const settings = (more: object) => ({
+const settings = () => ({
   KVSTORE_BACKUP_FOLDER: join(directory.path, 'backups'),
-  ...more,
 });
 
-function start(name: string, more = {}): Promise<NodeProcess> {
-  return NodeProcess.start({ dataDir: join(directory.path, name), env: settings(more) });
+function start(name: string): Promise<NodeProcess> {
+  return NodeProcess.start({ dataDir: join(directory.path, name), env: settings() });
 }
 
 function clientOf({ rest }: NodeProcess): KvClient {
@@ -28,9 +25,9 @@ function clientOf({ rest }: NodeProcess): KvClient {
 }
 
 /** Creates z and l before the backup, and a after it. Returns a time before the last key, b. */
-async function startChat(more = {}): Promise<{ node: NodeProcess; time: string }> {
+async function startChat(): Promise<{ node: NodeProcess; time: string }> {
   mkdirSync(join(directory.path, 'backups'));
-  const node = await start('old', more);
+  const node = await start('old');
   const kv = clientOf(node);
   await kv.addIndex('created', INDEX);
   await kv.put('chat/z', '');
@@ -60,9 +57,9 @@ async function orderWithNewKey(node: NodeProcess): Promise<string> {
   return entries.map(({ key }) => key.slice('chat/'.length)).join('');
 }
 
-async function restoreFromFiles(name: string, time: string, more = {}): Promise<string> {
+async function restoreFromFiles(name: string, time: string): Promise<string> {
   const words = ['restore', '--data-dir', join(directory.path, name, 'data'), '--time', time];
-  return (await runCli(words, { env: settings(more) })).stderr;
+  return (await runCli(words, { env: settings() })).stderr;
 }
 
 async function restoreInto({ rest }: NodeProcess, ...words: string[]): Promise<string> {
@@ -103,23 +100,4 @@ test('a cluster in use that is behind the backup refuses to lose the order of it
   expect(await restore()).toMatch(
     /order of creation was not kept, so the index created .* restore into a new cluster/,
   );
-});
-
-test('with the level held, a restore says that the order waits for the level', async () => {
-  const { node, time } = await startChat(HELD);
-  const waits = 'The feature level is too low to keep it';
-  await clientOf(node).delete('chat/l');
-  await expect(restoreInto(node, '--time', time, '--replace', '--all')).rejects.toThrow(waits);
-  await node.stop();
-
-  expect(await restoreFromFiles('held', time, HELD)).toContain(waits);
-  expect(await restoreFromFiles('free', time)).toContain(
-    `has risen from ${KEPT_CREATION_LEVEL - 1}`,
-  );
-  const held = await start('held', HELD);
-  expect(await orderWithNewKey(held)).toBe('alzc');
-  expect(await clientOf(held).call('Status', {})).toMatchObject({
-    feature_level: KEPT_CREATION_LEVEL - 1,
-  });
-  expect(await orderWithNewKey(await start('free'))).toBe('zlac');
 });

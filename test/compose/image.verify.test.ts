@@ -120,7 +120,7 @@ test.each([
   [['--help'], 'Usage: kvstore'],
   [['docs'], 'recovery'],
   [['dist/cli/main.js', '--version'], version],
-  [['--no-warnings', 'apps/recover/dist/main.js', '--help'], 'Usage: kvstore recover'],
+  [['--no-warnings', 'dist/recover/main.js', '--help'], 'Usage: kvstore recover'],
   [
     ['-e', 'console.log(fs.readFileSync("LICENSE", "utf8"))'],
     readFileSync(join(root, 'LICENSE'), 'utf8'),

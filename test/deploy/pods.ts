@@ -113,19 +113,19 @@ export class Pods {
       AWS_EC2_METADATA_DISABLED: 'true',
       ...variablesOf(container, name, mounts),
     };
-    // In the image, `apps/NAME/dist` is a link to `dist/NAME`.
-    const localized = (words: readonly string[]) =>
-      words.map((word) =>
-        withFolders(word, mounts).replace(
-          /^(?:apps\/(\w+)\/dist|dist\/(\w+))/,
-          `${image}/dist/$1$2`,
-        ),
-      );
-    const child = spawn(process.execPath, localized(container.args!), { env });
-    const kvstore = async (words: readonly string[]) => {
-      const line = localized(['dist/cli/main.js', ...words]);
-      return (await promisify(execFile)(process.execPath, line, { env })).stdout;
-    };
+    const localized = (words: readonly string[]) => [
+      join(image, 'dist/cli/main.js'),
+      ...words.map((word) => withFolders(word, mounts)),
+    ];
+    const args = container.args!;
+    // Like the entry point of the image, this gives flags to Node.js. The manifests of 0.7.0 name a command by its path.
+    const [first = '', ...rest] = args;
+    const command = [first.replace(/^apps\/(\w+)\/dist\/main\.js$/, '$1'), ...rest];
+    const child = spawn(process.execPath, first.startsWith('-') ? args : localized(command), {
+      env,
+    });
+    const kvstore = async (words: readonly string[]) =>
+      (await promisify(execFile)(process.execPath, localized(words), { env })).stdout;
     const started = new PodProcess(child, container, address, kvstore);
     for (const input of [child.stdout, child.stderr]) {
       createInterface({ input }).on('line', (line) => {

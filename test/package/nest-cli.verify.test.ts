@@ -29,7 +29,7 @@ test('nest build makes the program of a service', () => {
 });
 
 test.each([
-  ...['gateway', 'consensus', 'storage', 'backup', 'node'].map((app) => [app, `node apps/${app}/`]),
+  ...['gateway', 'consensus', 'storage', 'backup', 'node'].map((app) => [app, `node dist/${app}/`]),
   ['standalone', 'npm start'],
 ])('nest start %s runs the service', async (app, command) => {
   expect(await nest('start', app, '--', '--help')).toContain(`Usage: ${command}`);

@@ -26,16 +26,18 @@ export const RELEASED_LEVELS = {
   de9cc9d3: 26,
   '5aa8b6ef': 30,
   b06a07b4: 31,
+  '74470262': 34,
 } as const;
 export type Release = keyof typeof RELEASED_LEVELS;
 
 /** The only release whose programs are kept, and the only one that may run beside this version. */
-export const NEWEST_RELEASE = 'b06a07b4' satisfies Release;
-export const NEWEST_VERSION = '0.6.0';
+export const NEWEST_RELEASE = '74470262' satisfies Release;
+export const NEWEST_VERSION = '0.7.0';
 export const NEWEST_LEVEL = RELEASED_LEVELS[NEWEST_RELEASE];
 /** Releases that have the definitions of `every-definition.ts`, audit files, regions and a recorded GraphQL schema. */
 export const RELEASES_WITH_DEFINITIONS = [
   NEWEST_RELEASE,
+  'b06a07b4',
   '5aa8b6ef',
   'de9cc9d3',
   'f2b7a88e',
@@ -89,6 +91,8 @@ export interface Recording {
   readonly claims?: Answers;
   /** Absent if the release is below `FOLDERS_AND_ORDER_LEVEL`. */
   readonly foldersAndOrder?: Answers;
+  /** Absent if the release stores no authors. */
+  readonly authors?: Answers;
 }
 
 /** What `kvstore/client` exports. */

@@ -14,6 +14,7 @@ import { SystemState } from '../../libs/model/state-machine/src/system-state.ts'
 import { CLI_MAIN } from '../support/command-line.ts';
 import { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
+import { NOTE_FOLDERS, readAuthors } from './records/authors-and-ranges.ts';
 import { backUp, restore, untilArchived } from './records/backups.ts';
 import { readClaims, readWorkLimit, WORK_LIMIT_BYTES } from './records/claims-and-work.ts';
 import { ADVANCED_REVISION, readEtcdRecords, readImportedLeases } from './records/etcd-records.ts';
@@ -89,13 +90,15 @@ function expectAuditVerifiesUntilTruncated(node: NodeProcess): void {
 }
 
 describe.each(STORES)('$release, $kind', (store) => {
-  const { timeMs, lease, answers, definitions, later, claims, foldersAndOrder } = recording(store);
+  const { timeMs, lease, answers, definitions, later, claims, foldersAndOrder, authors } =
+    recording(store);
   const durableKeys = [...DURABLE_KEYS, ...(later ? LATER_KEYS : [])];
   const restoredKeys =
     DURABLE_KEYS.length +
     (definitions ? KEYS_UNDER_DEFINITIONS : 0) +
     (later ? LATER_KEY_COUNT : 0) +
-    (foldersAndOrder ? MESSAGE_KEYS.length : 0);
+    (foldersAndOrder ? MESSAGE_KEYS.length : 0) +
+    (authors ? NOTE_FOLDERS.length : 0);
 
   let oldClock: Readonly<Record<string, string>>;
 
@@ -128,6 +131,8 @@ describe.each(STORES)('$release, $kind', (store) => {
     expect(await readWorkLimit(node.rest)).toBe(WORK_LIMIT_BYTES);
     if (foldersAndOrder === undefined) return;
     expect(await readFoldersAndOrder(node.rest)).toMatchObject(foldersAndOrder);
+    if (authors === undefined) return;
+    expect(await readAuthors(node.rest)).toMatchObject(authors);
   }
 
   async function expectCopies(

@@ -215,9 +215,9 @@ func (c *Client) version(ctx context.Context, key string, revision uint64) ([]by
 func (g *gateways) pick() (kvstorepb.KVStoreClient, uint32) {
 	current := atomic.LoadUint32(&g.current)
 	if g.store == nil {
-		return kvstorepb.NewKVStoreClient(guardedConnection{g.connections[0]}), current
+		return kvstorepb.NewKVStoreClient(g.connections[0]), current
 	}
-	return kvstorepb.NewKVStoreClient(guardedConnection{checkedConnection{g.store, int(current) % len(g.connections)}}), current
+	return kvstorepb.NewKVStoreClient(checkedConnection{g.store, int(current) % len(g.connections)}), current
 }
 
 func (g *gateways) isClosed() bool {

@@ -182,18 +182,3 @@ func TestWatchThatResumesWithinRevisionRepeatsNoChange(t *testing.T) {
 		}
 	}
 }
-
-func TestChangedOperationIsNotSentToAnOlderGateway(t *testing.T) {
-	withoutTrailers := grpc.WithUnaryInterceptor(func(ctx context.Context, method string, request, reply interface{}, connection *grpc.ClientConn, invoke grpc.UnaryInvoker, _ ...grpc.CallOption) error {
-		return invoke(ctx, method, request, reply, connection)
-	})
-	client, ctx := connectWith(t, withoutTrailers)
-	must(t, client.Put(ctx, "a", 1))
-	_, err := client.API().LimitSet(ctx, &kvstorepb.LimitSetRequest{Namespace: client.namespace, RequestsPerSecond: 100})
-	if !errors.Is(err, errInvalid) {
-		t.Error(err)
-	}
-	if err := client.WithMessage("why").Put(ctx, "a", 2); !errors.Is(err, errInvalid) {
-		t.Error(err)
-	}
-}

@@ -10,7 +10,7 @@ test('the clients know their own release', () => {
 
 test.each([
   [undefined, { code: 'INVALID_ARGUMENT' }, true],
-  ['0.6.9', { code: 'ROUTE_NOT_FOUND' }, true],
+  ['0.7.9', { code: 'ROUTE_NOT_FOUND' }, true],
   [undefined, { code: 'CONDITION_FAILED' }, true],
   [undefined, { code: 'CONDITION_FAILED', reason: 'mismatch' }, false],
   [undefined, { code: 'PERMISSION_DENIED' }, false],

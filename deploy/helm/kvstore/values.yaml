@@ -6,7 +6,7 @@ image:
   tag: latest
   pullPolicy: IfNotPresent
 imagePullSecrets: []
-# Holds the feature level, so that you can go back to the earlier image: 31 for 0.6.0. 0: the level rises after an upgrade.
+# Holds the feature level, so that you can go back to the earlier image: 34 for 0.7.0. 0: the level rises after an upgrade.
 featureLevelLimit: 0
 
 # The name of the cluster. It never changes.

@@ -47,8 +47,6 @@ export async function restoreMachine(
   };
   const client = {
     definitionKinds: DEFINITION_KINDS,
-    featureLevel: machine.featureLevel,
-    upgradePending: ['an older process'],
     async query(query: Query) {
       await turn();
       return {

@@ -275,15 +275,4 @@ describe.each(['queues/mail/', 'queues/dead/'])('the queue %s', (queue) => {
         remedy: `Restore the prefix "${queue}".`,
       });
   });
-
-  test('is restored whole at the feature level of 0.6.0', async () => {
-    store = new TestMachine();
-    store.raise(31);
-    const random = new SeededRandom(1);
-    advance('a', random);
-    const { revision } = store.machine;
-    advance('a', random);
-    await restoreMachine(store, revision, { onChanged: expectWholeJobs });
-    expect(await valuesOf(store)).toEqual(await valuesOf(store, revision));
-  });
 });

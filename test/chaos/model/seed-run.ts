@@ -5,7 +5,6 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Dice } from '@kvstore/testing';
-import { satisfies } from 'semver';
 import { releasedPackage } from '../../releases/fixtures.ts';
 import { bulkAction } from './actions/catalogue.ts';
 import { bounded } from './bounded.ts';
@@ -97,13 +96,9 @@ class SeedRun {
     if (initial === undefined) return { history, log: undefined };
     await this.#work(initial.revision).catch(this.#stuck);
     const log = await bounded('the read of the changes', this.#readLog(initial)).catch(this.#stuck);
-    if (log !== undefined && this.#limitsHistory)
+    if (log !== undefined && this.#rights.hasRoles)
       await bounded('the phase of the guests', this.#workAsGuests()).catch(this.#stuck);
     return { history, log };
-  }
-
-  get #limitsHistory(): boolean {
-    return this.#rights.hasRoles && satisfies(this.#product.version, '>=0.7.0');
   }
 
   async #prepare(): Promise<Snapshot> {
@@ -115,7 +110,7 @@ class SeedRun {
     const initial = await admin.snapshot();
     this.#expectNo('the aged store differs', difference(written, initial.entries, 'written'));
     await admin.limitFolders();
-    if (this.#limitsHistory) await admin.grantHistory();
+    if (this.#rights.hasRoles) await admin.grantHistory();
     return initial;
   }
 

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '@kvstore/testing';
 import { NodeProcess } from '../../support/node-process.ts';
+import { NOTE_FOLDERS, readAuthors, writeAuthorsAndRanges } from './authors-and-ranges.ts';
 import { backUp, untilArchived } from './backups.ts';
 import { readClaims, writeClaimsAndWork } from './claims-and-work.ts';
 import {
@@ -49,7 +50,10 @@ import {
 /** Just enough to be stored in chunks: an encrypted log cannot be compressed. */
 const LARGE_BYTES = 330_000;
 
+/** A node that has kept an audit log starts without one only with this. */
+const NO_AUDIT = { KVSTORE_AUDIT_ENABLED: 'false' };
 const AUDIT = {
+  KVSTORE_AUDIT_ENABLED: 'true',
   KVSTORE_AUDIT_EVENTS: 'authentication_failure,authorization_failure,admin_operations,data_access',
   KVSTORE_AUDIT_DESTINATIONS: JSON.stringify([{ type: 'file', path: 'audit/audit.log' }]),
 };
@@ -66,7 +70,7 @@ export async function recordStore(
   }
   const programs = join(checkout, 'dist/package/dist');
   const program = [process.execPath, join(programs, 'standalone/main.js')] as const;
-  const env = { ...storeSettings(dataDir, kind), KVSTORE_ETCD_PORT: '0' };
+  const env = { ...storeSettings(dataDir, kind), ...NO_AUDIT, KVSTORE_ETCD_PORT: '0' };
 
   let node = await NodeProcess.start({ dataDir, program, env: { ...env, ...AUDIT } });
   await advanceRevision(node.etcd);
@@ -75,6 +79,7 @@ export async function recordStore(
   await writeLaterDefinitions(node.rest);
   await writeClaimsAndWork(node.rest);
   await writeFoldersAndOrder(node.rest);
+  await writeAuthorsAndRanges(node.rest, NOTE_FOLDERS[0]);
   await writeEtcdRecords(node.etcd);
   await importLease(node.etcd, IMPORTED_LEASES.inSegments);
   // Some of these reads are refused, so the audit log has every kind of event.
@@ -89,6 +94,7 @@ export async function recordStore(
   await backUp(node.rest);
   await senderTo(node.rest)('PUT', 'keys/tail', { body: 'after the backup' });
   await writeLaterKeys(node.rest);
+  await writeAuthorsAndRanges(node.rest, NOTE_FOLDERS[1]);
   await importLease(node.etcd, IMPORTED_LEASES.inLog);
   const answers = await readEveryRecord(node.rest, lease);
   const definitions = {
@@ -104,6 +110,7 @@ export async function recordStore(
   };
   const claims = await readClaims(node.rest);
   const foldersAndOrder = await readFoldersAndOrder(node.rest);
+  const authors = await readAuthors(node.rest);
   const login = ['--user', ADMIN.username, '--password-file', join(dataDir, 'password')];
   const words = [
     join(programs, 'cli/main.js'),
@@ -120,7 +127,8 @@ export async function recordStore(
   );
   await untilArchived(node.metrics);
   await node.kill();
-  return { timeMs: Date.now(), lease, answers, definitions, later, claims, foldersAndOrder };
+  const timeMs = Date.now();
+  return { timeMs, lease, answers, definitions, later, claims, foldersAndOrder, authors };
 }
 
 /** Leaves a key from the partner, and one in the backlog for it. */

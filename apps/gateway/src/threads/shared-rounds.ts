@@ -73,12 +73,8 @@ export class ReadIndexMerger {
       ({ subject, payload }) => `${subject} ${claimedKind(payload)}`,
     );
     for (const requestsToLeader of alike.values()) {
-      // Forward one request for the group. Prefer a busy one, so that a leader of the previous release
-      // sees this gateway as busy.
-      const representative = requestsToLeader.reduce((chosen, request) =>
-        request.isBusy ? request : chosen,
-      );
-      const { subject, payload, timeoutMs } = representative;
+      // Forward one request for the group.
+      const { subject, payload, timeoutMs } = requestsToLeader[0]!;
       const reply = this.#bus.request(subject, payload, timeoutMs);
       for (const { resolve } of requestsToLeader) resolve(reply);
     }

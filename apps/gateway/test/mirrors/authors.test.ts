@@ -1,5 +1,5 @@
 /** Tests which authors and messages a mirror has. */
-import { AUTHORS_LEVEL, type NestedOperation } from '@kvstore/state-machine';
+import type { NestedOperation } from '@kvstore/state-machine';
 import { nested, nestedPut } from '../../test-support/nested-writes.ts';
 import { MemoryRegion, pair } from './pair.test-support.ts';
 
@@ -44,14 +44,4 @@ test('a full copy is the work of the store, and an edge gets no authors', async 
   await write(primary, 'ann', 'second', [nestedPut('a', '2')]);
   await edge.catchUp(primary);
   expect(await historyOf(edge, 'a')).toEqual(['- -', '(replication) -']);
-});
-
-test('a standby below the level of authors goes on copying, without them', async () => {
-  const [primary, standby] = await pair();
-  Object.defineProperty(standby.client, 'featureLevel', { get: () => AUTHORS_LEVEL - 1 });
-  await standby.restartFollower();
-  await standby.catchUp(primary);
-  await write(primary, 'ann', 'first', [nestedPut('a', '1')]);
-  await standby.catchUp(primary);
-  expect(await historyOf(standby, 'a')).toEqual(['- -']);
 });

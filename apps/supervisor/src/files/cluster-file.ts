@@ -58,7 +58,7 @@ export interface GatewayEntry {
   readonly client?: { readonly cert_file: string; readonly key_file: string };
   /**
    * Who listens on the HTTP port. Only in the supervisor's reply to `status`, not in the file.
-   * Absent if the system does not tell, or the supervisor is of 0.6.0.
+   * Absent if the system does not tell.
    */
   readonly port_holder?: PortHolder;
 }

@@ -3,26 +3,10 @@
  * field and parameter that it does not know, so a call that needs more fails, and changes nothing.
  * This file adds the remedy to such a refusal.
  */
-import type { Operations } from '../gen/operations.ts';
 import type { Problem } from '../model/errors.ts';
 import type { Answer } from './fetch.ts';
 
 export const RELEASE = '0.8.0';
-
-/**
- * The operations whose meaning has changed: an older gateway would remove limits, keys or unsent
- * writes that this release keeps. Each is always sent with the default of a field that came with the
- * change, so that such a gateway refuses it.
- */
-export const GUARD_FIELDS: Readonly<Partial<Record<keyof Operations, object>>> = {
-  ActiveRemove: { discard: false },
-  FolderQuotaSet: { clear: [] },
-  LimitSet: { clear: [] },
-  QuotaSet: { clear: [] },
-  Restore: { all: false },
-  SetRetention: { clear: [] },
-  UserSet: { clear: [] },
-};
 
 /** Returns the problem, with the remedy in its detail if the gateway's age may be the cause. */
 export function withUpgradeHint(problem: Problem, { headers }: Answer): Problem {

@@ -22,7 +22,6 @@ import { REMEMBERED_CODES, withUnknownItems } from './failed-attempts.ts';
 import type { Answer } from './fetch.ts';
 import type { HttpCall } from './http-call.ts';
 import type { LaneName } from './lane.ts';
-import { GUARD_FIELDS } from './older-gateway.ts';
 
 export type OperationName = keyof Operations;
 export type RequestOf<Name extends OperationName> = Operations[Name]['request'];
@@ -116,7 +115,7 @@ export function buildHttpCall<Name extends OperationName>(
     hasConsistency,
   } = routes[name];
   const hasJsonBody = bodyField === '*';
-  const remainingFields: Fields = { ...GUARD_FIELDS[name] };
+  const remainingFields: Fields = {};
   if (namespaced && namespace !== '') remainingFields['namespace'] = namespace;
   for (const field of Object.keys(request)) {
     const each = (request as Fields)[field];
@@ -327,9 +326,6 @@ function addQueryParameter(
     query.append('ttl', 'keep');
   } else if (name === 'ttl_seconds') {
     addTtlParameter(query, operation, value);
-  } else if (operation === 'ActiveRemove' && name === 'discard') {
-    // One of `GUARD_FIELDS`.
-    query.set(name, scalarText(value, name));
   } else if (operation === 'SeriesDelete' && ['from', 'to'].includes(name)) {
     // Send even an empty or zero bound, because omitting it would widen the range to delete.
     query.set(name, scalarText(value, name));

@@ -55,7 +55,7 @@ template:
       - name: init
         image: {{ printf "%s:%s" .Values.image.repository .Values.image.tag | quote }}
         imagePullPolicy: {{ .Values.image.pullPolicy }}
-        args: {{ printf "dist/cli/main.js init --timeout=1m %s" (include "kvstore.initOptions" .) | splitList " " | toJson }}
+        args: {{ printf "init --timeout=1m %s" (include "kvstore.initOptions" .) | splitList " " | toJson }}
         resources:
           requests: { cpu: 50m, memory: 128Mi }
           limits: { cpu: "1", memory: 256Mi }

@@ -80,7 +80,7 @@ spec:
           # No node runs, so that `kvstore recover` can lock the volume.
           args: [--eval, "process.on('SIGTERM', () => process.exit()); setInterval(() => {}, 3600000)"]
           {{- else }}
-          args: [apps/node/dist/main.js]
+          args: [node]
           {{- end }}
           env:
             - name: KVSTORE_GATEWAY_NAME

@@ -79,7 +79,7 @@ spec:
           image: {{ printf "%s:%s" .Values.image.repository .Values.image.tag | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
-            - apps/operator/dist/main.js
+            - operator
             - --name={{ $name }}
             - --namespace={{ .Release.Namespace }}
             - --endpoint={{ include "kvstore.scheme" . }}://{{ $name }}-client.{{ .Release.Namespace }}.svc:8080

@@ -36,14 +36,9 @@ export async function commitKey(
   return false;
 }
 
-/**
- * `plainAtMs` is set if the feature level allows only ordinary puts. Their time to live is counted
- * from that time.
- */
 export async function commitTransaction(
   client: ClusterCalls,
   { namespace, writes, inlineBytes, keepsCreation }: Commit,
-  plainAtMs?: number,
 ): Promise<boolean> {
   const success: Operation[] = [];
   const uploads: number[] = [];
@@ -52,10 +47,7 @@ export async function commitTransaction(
     if (action === 'delete') success.push({ kind: 'delete', key });
     if (action !== 'put') continue;
     assert(restored !== undefined, 'a put must have its key of the backup');
-    const content =
-      plainAtMs === undefined
-        ? contentOf(restored, keepsCreation)
-        : plainContentOf(restored, plainAtMs);
+    const content = contentOf(restored, keepsCreation);
     const { value, bytes } = restored;
     if (value instanceof Uint8Array && bytes <= room) {
       room -= bytes;
@@ -109,12 +101,4 @@ function contentOf(restored: LiveKey, keepsCreation: boolean): Content {
     restored,
     keptCreateRevision,
   };
-}
-
-function plainContentOf(
-  { contentType, tags, contentEncoding, expiresAt }: LiveKey,
-  nowMs: number,
-): Content {
-  const ttlMs = expiresAt && Math.max(1, Math.round(expiresAt - nowMs));
-  return { value: EMPTY, contentType, tags, contentEncoding, ttlMs };
 }

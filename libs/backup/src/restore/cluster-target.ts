@@ -4,12 +4,9 @@
  *
  * The last argument of `write` and `writeIf`, such as 'retained', is the kind of outcome that the
  * command is expected to have. `writeIf` resolves to undefined if the command's condition fails.
- *
- * Processes of an older version, or `feature_level_limit`, may hold the cluster at a feature level
- * that lacks a command.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Definitions, needsUpgrade } from '@kvstore/cluster-client';
+import { Definitions } from '@kvstore/cluster-client';
 import { ETCD_PORT_NAMESPACE, isFailure } from '@kvstore/contract';
 import {
   type Change,
@@ -19,7 +16,6 @@ import {
   type NamespaceCount,
   type NamespacesResult,
   type RangeResult,
-  RESTORED_TRANSACTIONS_LEVEL,
   type RestorePause,
   type RetentionRule,
 } from '@kvstore/state-machine';
@@ -63,7 +59,6 @@ const INTERNAL_REVISIONS_MAX = 256;
 const ENTRIES_PAGE = { give: 'entries', limit: 1_000, bytesMax: 256 * 1024 } as const;
 
 export class ClusterTarget implements RestoreTarget {
-  hasResetMetadata = false;
   readonly #client: ClusterCalls;
   readonly #clock: Pick<Clock, 'wallMs'>;
   readonly #retrier: Retrier;
@@ -74,11 +69,6 @@ export class ClusterTarget implements RestoreTarget {
     this.#clock = clock;
     this.#retrier = retrier;
     this.#definitions = new Definitions(client, RESTORE_ORIGIN.principal);
-  }
-
-  get keepsTogether(): boolean {
-    const { featureLevel, upgradePending } = this.#client;
-    return featureLevel >= RESTORED_TRANSACTIONS_LEVEL || !needsUpgrade(upgradePending);
   }
 
   async requirePrimary(): Promise<void> {
@@ -243,9 +233,7 @@ export class ClusterTarget implements RestoreTarget {
       const [first, second] = commit.writes;
       if (first !== undefined && second === undefined)
         return commitKey(this.#client, commit, first);
-      if (this.keepsTogether) return commitTransaction(this.#client, commit);
-      this.hasResetMetadata ||= commit.writes.some(({ action }) => action === 'put');
-      return commitTransaction(this.#client, commit, this.#clock.wallMs());
+      return commitTransaction(this.#client, commit);
     });
   }
 

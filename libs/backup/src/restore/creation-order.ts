@@ -2,7 +2,7 @@
  * A restored key keeps its `create_revision`, so whatever orders by it keeps its order. That is not
  * possible if some keys are restored into a cluster in use, whose revision is below that of the
  * backup. No key can be created at a future revision, and such a cluster cannot skip ahead, because
- * that would drop its history. Below level 32, the same goes for keys that a transaction restores.
+ * that would drop its history.
  *
  * The restore is then refused if an index of the cluster depends on the order. It warns of an index
  * that only the backup has.
@@ -12,12 +12,8 @@ import { BackupError } from '../backup-error.ts';
 import type { KeySelection } from '../scratch/live-keys.ts';
 import type { RestoreTarget } from './restore-target.ts';
 
-const CAUSES = {
-  level:
-    'The feature level is too low to keep it. Finish the upgrade, remove feature_level_limit, and restore again.',
-  revision:
-    "This cluster's revision is below that of the backup. To keep the order, restore into a new cluster.",
-} as const;
+const CAUSE =
+  "This cluster's revision is below that of the backup. To keep the order, restore into a new cluster.";
 
 /** Describes the definitions that order keys by their creation, within a range. */
 export async function orderedByCreation(
@@ -42,14 +38,14 @@ export function lostOrderWarnings(affected: readonly string[]): readonly string[
   if (first === undefined) return [];
   const others = affected.length > 1 ? ` and ${affected.length - 1} more` : '';
   return [
-    `The order of creation was not kept, so ${first}${others} will list the restored keys by name. ${CAUSES.revision}`,
+    `The order of creation was not kept, so ${first}${others} will list the restored keys by name. ${CAUSE}`,
   ];
 }
 
-export function orderRefusal(index: string, cause: keyof typeof CAUSES): BackupError {
+export function orderRefusal(index: string): BackupError {
   return new BackupError(
     'REFUSED',
     `${index} lists keys in the order of creation, which the restored keys would lose`,
-    `${CAUSES[cause]} Or remove that index first.`,
+    `${CAUSE} Or remove that index first.`,
   );
 }

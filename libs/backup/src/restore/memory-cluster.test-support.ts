@@ -42,8 +42,6 @@ export class MemoryCluster implements RestoreTarget {
   onPut: (puts: number) => void = () => {};
   present = 0;
   idBase = 0;
-  readonly hasResetMetadata = false;
-  readonly keepsTogether = true;
   access: Settings['access'] = { revision: 0, document: new Uint8Array(0) };
   retention = DEFAULT_RETENTION;
   puts = 0;

@@ -100,7 +100,7 @@ async function expectAllowed(
   comparison: RangeComparison,
   options: PlanOptions,
 ): Promise<void> {
-  const { cluster, scratch } = options;
+  const { scratch } = options;
   const indexes = rules.flatMap(
     ({ definition, policy }) => policy.uniqueValues?.(definition) ?? [],
   );
@@ -109,19 +109,12 @@ async function expectAllowed(
       indexes.flatMap((valuesOf, i) => valuesOf(key).map((value) => `${i} ${value}`)),
     );
   }
-  // The prefixes under which written keys get a new create revision.
-  let unordered = cluster.keepsTogether ? [] : plan.transactionPrefixes;
-  if (!options.keepsCreation) unordered = [comparison.prefix];
   const preview = previewOf(plan, comparison, options);
   for (const { definition, policy } of rules) {
-    const losesOrder = unordered.some((prefix) =>
-      policy.ordersByCreation?.(definition.body, prefix),
-    );
+    const losesOrder =
+      !options.keepsCreation && policy.ordersByCreation?.(definition.body, comparison.prefix);
     if (losesOrder && plan.counts.writtenKeys > 0)
-      throw orderRefusal(
-        scratch.definitionKinds.describe(definition.id),
-        options.keepsCreation ? 'level' : 'revision',
-      );
+      throw orderRefusal(scratch.definitionKinds.describe(definition.id));
     const obstacle = await policy.findObstacle?.(definition, preview);
     if (obstacle !== undefined) throw new BackupError('REFUSED', obstacle.cause, obstacle.remedy);
   }

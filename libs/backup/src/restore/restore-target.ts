@@ -90,8 +90,4 @@ export interface RestoreTarget {
    * a key has another revision. Rejects with `KeyRefusedError` if a key breaks a rule.
    */
   commit(commit: Commit): Promise<boolean>;
-  /** Whether the feature level lets the puts of a transaction keep their create revisions, versions and times. */
-  readonly keepsTogether: boolean;
-  /** True once a transaction has written a key without them. */
-  readonly hasResetMetadata: boolean;
 }

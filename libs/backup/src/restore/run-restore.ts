@@ -312,7 +312,6 @@ class RestoreRun {
       await skipAhead(cluster, progress, prepared.skipsRevisions, prepared.issuedBySource);
     }
     const failure = await restoreKeys(plan, { cluster, progress, keepsCreation, signal });
-    if (cluster.hasResetMetadata) this.#warnings.push(METADATA_WARNING);
     if (this.#isFull) await this.#copyDefinitions();
     // What clients have written meanwhile is newer than the restore, and so leaves nothing to finish.
     if (failure?.code !== 'REFUSED') await clearMarks(cluster, this.#request);
@@ -345,9 +344,6 @@ class RestoreRun {
     );
   }
 }
-
-const METADATA_WARNING =
-  'The feature level is held below 32, so the keys of jobs, and keys that exchanged unique values, have the version and time of an ordinary write.';
 
 function blockedWarnings(keys: number): readonly string[] {
   if (keys === 0) return [];

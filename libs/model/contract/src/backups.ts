@@ -242,7 +242,7 @@ export interface BackupReport {
   readonly restore?: RestoreState | undefined;
   /** The running dry run, or else the last one. */
   readonly preview?: RestoreState | undefined;
-  /** One text for each restore that has stopped halfway. Absent before version 0.7.0. */
+  /** One text for each restore that has stopped halfway. */
   readonly unfinishedRestores?: readonly string[] | undefined;
   /** The reason why the requested restore was refused, if it was. Nothing was changed then. */
   readonly refused?: BackupTrouble | undefined;

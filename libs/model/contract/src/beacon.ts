@@ -58,7 +58,7 @@ export interface Beacon {
   readonly needs?: LogIndex | undefined;
   /** Whether it has no space to flush what it applies. */
   readonly isDiskFull?: boolean | undefined;
-  /** Set only from `PAUSES_LEVEL` on, because earlier versions refuse it. */
+  /** Not set below `LEVEL_FLOOR`, where an old process may refuse it. */
   readonly space?: BeaconSpace | undefined;
 }
 

@@ -10,7 +10,7 @@
  *   1. `check` is like `status`, but needs the permission to reseal.
  *   2. `discard-unarchived` is optional, and allows the removal of log entries that no backup has.
  *   3. `reseal` starts the work, and returns at once.
- *   4. `cancel` ends the work of the storages. Version 0.6.0 treats it as `status`.
+ *   4. `cancel` ends the work of the storages.
  */
 export type EncryptionRequest = 'status' | 'check' | 'discard-unarchived' | 'reseal' | 'cancel';
 

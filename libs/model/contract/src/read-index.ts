@@ -13,7 +13,7 @@ import { readOptionalNodeId } from './propose.ts';
 export interface ReadIndexRequest {
   /**
    * True if the gateway serves many concurrent reads, and so will ask again soon. Busy threads of a
-   * gateway share their requests, and a leader of the previous release shares its rounds.
+   * gateway share their requests.
    */
   readonly isBusy: boolean;
 }

@@ -45,7 +45,7 @@
  *       The puts of a transaction keep the versions and times that a restore gives them.
  *   33. A flat transaction has up to 4,096 operations, and conditions on ranges.
  *   34. A revision has an author, and may have a message. All members answer term queries and early
- *       reads.
+ *       reads. Commit 74470262.
  */
 export const FEATURE_LEVEL = 34;
 
@@ -53,17 +53,14 @@ export const FEATURE_LEVEL = 34;
  * The level of the previous release. No gateway or backup service serves below it, so only apply
  * knows lower levels (ADR 54).
  */
-export const LEVEL_FLOOR = 31;
+export const LEVEL_FLOOR = 34;
 
 /**
  * What a user gains from each level above `LEVEL_FLOOR`. The status of a held store lists these.
  * The build fails until a new level has its line.
  */
-export const LEVEL_FEATURES = {
-  32: 'reads at a time, counters that are JSON, index builds that pause on a full disk, and restored jobs that keep their versions',
-  33: 'transactions with more than 512 operations, or with a condition on a range',
-  34: 'authors and messages of revisions, and reads in one round trip',
-} satisfies Record<number, string> & Record<typeof FEATURE_LEVEL, string>;
+export const LEVEL_FEATURES = {} satisfies Record<number, string> &
+  Record<Exclude<typeof FEATURE_LEVEL, typeof LEVEL_FLOOR>, string>;
 
 export const NESTED_TRANSACTIONS_LEVEL = 17;
 export const TRANSACTION_UPLOADS_LEVEL = 17;
@@ -80,13 +77,8 @@ export const LIVE_SCANS_LEVEL = 27;
 export const KEPT_CREATION_LEVEL = 31;
 export const RESTORED_TRANSACTIONS_LEVEL = 32;
 export const JSON_COUNTERS_LEVEL = 32;
-/** From this level on, every gateway reads a cursor that names the run of its pull sink. */
-export const SINK_RUNS_LEVEL = 32;
-/** From this level on, every storage answers the query for a time, and every gateway reads `time`. */
-export const TIME_QUERY_LEVEL = 32;
 export const FOLDER_TRANSACTIONS_LEVEL = 33;
 export const AUTHORS_LEVEL = 34;
-export const TERM_QUERIES_LEVEL = 34;
 
 /** The level of the first release, which cannot open data of a higher level. */
 export const FIRST_RELEASE_LEVEL = 1;

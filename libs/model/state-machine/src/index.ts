@@ -79,7 +79,6 @@ export {
   FEATURE_LEVEL,
   FeatureLevelError,
   LEASE_IMPORT_LEVEL,
-  TERM_QUERIES_LEVEL,
   KEPT_CREATION_LEVEL,
   LEVEL_FEATURES,
   LEVEL_FLOOR,
@@ -90,10 +89,7 @@ export {
   FIRST_RELEASE_LEVEL,
   TRANSACTION_UPLOADS_LEVEL,
   RESTORED_METADATA_LEVEL,
-  RESTORED_TRANSACTIONS_LEVEL,
   WORK_LIMIT_LEVEL,
-  SINK_RUNS_LEVEL,
-  TIME_QUERY_LEVEL,
 } from './feature-level.ts';
 export { readU32, readU64, u64Bytes, utf8Length } from './records/fixed-fields.ts';
 export type {
@@ -161,7 +157,7 @@ export {
 export { idempotencyLife } from './sessions/idempotency-life.ts';
 export { ID_BASE_LEVEL, idBaseAfter, TIMED_IDS_LEVEL } from './ids.ts';
 export { DEPTH_MAX, JsonScanner, numberEnd, unescaped } from './features/json-scanner.ts';
-export { Pause, PAUSES_LEVEL } from './features/pause.ts';
+export { Pause } from './features/pause.ts';
 export { keptPairs } from './keys/kept-pairs.ts';
 export {
   type Growth,

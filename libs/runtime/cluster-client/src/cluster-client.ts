@@ -29,7 +29,6 @@ import {
   type Query,
   RejectCode,
   tagBytesOf,
-  TIME_QUERY_LEVEL,
   type WriteRequest,
 } from '@kvstore/state-machine';
 import type { Clock, LogIndex, NodeId, Random, Timers } from '@kvstore/std';
@@ -542,7 +541,7 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
     timeoutMs: number,
   ): Promise<QueryAnswer<Asked>> {
     if (query.kind === 'time') {
-      const answer = this.#featureLevels.sendOnceReached(TIME_QUERY_LEVEL, timeoutMs, (leftMs) =>
+      const answer = this.#featureLevels.readOnceServed(timeoutMs, (leftMs) =>
         this.#timeQueries.answer(query, options, leftMs),
       );
       return this.#traced(options, answer as Promise<QueryAnswer<Asked>>);

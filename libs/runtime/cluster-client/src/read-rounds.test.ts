@@ -40,7 +40,7 @@ function gatewayAt(link: { roundTripMs: number }) {
       frames: codecOf('gateway'),
       subjects: new Subjects('c', 'g0'),
       routing: { leader: LEADER, home: LEADER, term: term(1) } as Routing,
-      featureLevel: () => LEVEL_FLOOR,
+      featureLevel: () => LEVEL_FLOOR - 1,
       clock: time,
       timers: time,
       onFatal: (error) => {

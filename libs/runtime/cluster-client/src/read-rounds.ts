@@ -29,7 +29,7 @@
  *      newer index for each retry would stay ahead of storages that lag steadily.
  */
 import { OPEN_ROUNDS_MAX, RoundPace } from '@kvstore/contract';
-import { TERM_QUERIES_LEVEL } from '@kvstore/state-machine';
+import { LEVEL_FLOOR } from '@kvstore/state-machine';
 import { Alarm, logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
 import { Gathering } from './gathering.ts';
 import { IndexRequests, type IndexRequestsOptions } from './read-index/index-requests.ts';
@@ -230,7 +230,8 @@ export class ReadRounds {
   }
 
   #requestIndex(round: Round, leader: NodeId, isBusy: boolean): Promise<LogIndex | undefined> {
-    if (this.#options.featureLevel() < TERM_QUERIES_LEVEL || this.#renewsLease(round, leader))
+    // Logins are served below the floor, where an old member may not know term queries.
+    if (this.#options.featureLevel() < LEVEL_FLOOR || this.#renewsLease(round, leader))
       return this.#indexes.askLeader(leader, isBusy);
     const index = this.#indexes.confirmLeader(leader, isBusy);
     if (!isBusy) round.confirmEarly = this.#sink.sendEarly(round.reads);

@@ -190,7 +190,7 @@ test('ranges share the round that starts when those of the round before are sent
     after: () => ({ cancel() {} }),
   };
   const limits = { waitingReadsMax: 100, waitingQueriesMax: 100 };
-  const featureLevel = () => LEVEL_FLOOR;
+  const featureLevel = () => LEVEL_FLOOR - 1;
   const reader = new Reader({
     ...options,
     ...limits,

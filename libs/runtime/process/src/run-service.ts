@@ -194,5 +194,5 @@ function memoryBudgetOf(
 function commandOf(program: ServiceProgram): string {
   const [, invokedAs = ''] = process.argv;
   if (invokedAs.startsWith('kvstore ')) return invokedAs;
-  return program === 'start' ? 'npm start --' : `node apps/${program}/dist/main.js`;
+  return program === 'start' ? 'npm start --' : `node dist/${program}/main.js`;
 }

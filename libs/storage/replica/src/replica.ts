@@ -57,7 +57,7 @@ import {
   Subjects,
   type SpaceLevel,
 } from '@kvstore/contract';
-import { type StagedTotals, StateMachine, PAUSES_LEVEL } from '@kvstore/state-machine';
+import { LEVEL_FLOOR, type StagedTotals, StateMachine } from '@kvstore/state-machine';
 import { type ClassOf, DiskError, isNodeId, type LogIndex, type NodeId, term } from '@kvstore/std';
 import { Accusers } from './accusers.ts';
 import { type Applied, Applier, DivergedError } from './applier.ts';
@@ -896,7 +896,7 @@ export class Replica {
               healthy: this.#isAvailable,
               needs: this.#recovery.neededIndex,
               space:
-                this.#stateMachine.featureLevel >= PAUSES_LEVEL ? this.space?.beacon : undefined,
+                this.#stateMachine.featureLevel >= LEVEL_FLOOR ? this.space?.beacon : undefined,
               isDiskFull: store.isDiskFull,
             },
       // A store that is damaged or being replaced must not be read.

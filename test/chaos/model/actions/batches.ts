@@ -71,7 +71,7 @@ export function batchPut(caller: Caller, isBulk?: boolean): Promise<void> {
 
 export async function batchGet(caller: Caller, isBulk?: boolean): Promise<void> {
   const keys = drawKeys(caller, Limits.batchItemsMax, isBulk);
-  const hasFields = caller.hasVersion('0.6.0') && !caller.usesGraphql;
+  const hasFields = !caller.usesGraphql;
   const snapshot = hasFields && caller.dice.oneIn(2);
   const level = snapshot ? LINEARIZABLE : (hasFields ? drawReadLevel : drawPresentLevel)(caller);
   const request = { keys, ...level.fields, ...(snapshot && { snapshot }) };

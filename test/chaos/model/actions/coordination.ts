@@ -120,7 +120,6 @@ export async function runOnce(caller: Caller): Promise<void> {
 export async function lead(caller: Caller): Promise<void> {
   const key = `${SHARED_FOLDER}last-leader`;
   const id = caller.nextId();
-  const quiet = caller.hasVersion('0.6.0') && { onError: () => undefined };
   const calls = await asRivals(() =>
     use(caller, 'lead', async (kv, options) => {
       const signal = deadlineOf(options);
@@ -135,7 +134,7 @@ export async function lead(caller: Caller): Promise<void> {
           }, options);
           if (last >= leadership.revision) caller.report('once', 'a former leader has written');
         },
-        { ttl: LOCK_TTLS[phaseOf(caller)], signal, ...quiet },
+        { ttl: LOCK_TTLS[phaseOf(caller)], signal, onError: () => undefined },
       );
       signal.throwIfAborted();
     }),

@@ -11,7 +11,6 @@ import { deleteKey, putKey, putStep } from './single-keys.ts';
 
 /** Counts a range, often changes a key, and then requires that the range is as it was counted. */
 export async function checkedRange(caller: Caller): Promise<void> {
-  if (!caller.hasVersion('0.7.0')) return;
   const { dice, scene } = caller;
   const [key, other] = [drawKey(caller), drawKey(caller)];
   const folder = drawPrefix(caller);
@@ -55,7 +54,6 @@ export async function checkedRange(caller: Caller): Promise<void> {
 }
 
 export async function revisions(caller: Caller): Promise<void> {
-  if (!caller.hasVersion('0.7.0')) return;
   const prefix = drawPrefix(caller);
   const level = drawPresentLevel(caller);
   const request = { prefix, limit: 3, ...level.fields };

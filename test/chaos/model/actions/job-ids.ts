@@ -71,7 +71,6 @@ export async function moveJob(caller: Caller): Promise<void> {
 }
 
 export async function chainJobs(caller: Caller): Promise<void> {
-  if (!caller.hasVersion('0.6.0')) return;
   const chain = Array.from({ length: SUCCESSORS }, () => EFFECTS + caller.nextId());
   const job = { ...drawJob(caller), chain };
   const calls = [await add(caller, job, { remember: 0 })];
@@ -82,9 +81,7 @@ export async function chainJobs(caller: Caller): Promise<void> {
 
 /** A removal that finds no job only reads, so it would also succeed for a person who may not write. */
 function mayRemove(caller: Caller): boolean {
-  return (
-    caller.hasVersion('0.6.0') && caller.scene.rights.allows(caller.person, writes(SHARED_FOLDER))
-  );
+  return caller.scene.rights.allows(caller.person, writes(SHARED_FOLDER));
 }
 
 function add(caller: Caller, job: ModelJob, more?: { readonly remember: number }) {

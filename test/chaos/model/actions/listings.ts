@@ -102,9 +102,7 @@ async function readPages(
 ): Promise<void> {
   const { dice, focus } = caller;
   const level = drawReadLevel(caller);
-  // The total of 0.6.0 counts expired keys.
-  const hasTotal = caller.usesGraphql && caller.hasVersion('0.7.0');
-  const withTotal = hasTotal && focus !== undefined && dice.oneIn(2);
+  const withTotal = caller.usesGraphql && focus !== undefined && dice.oneIn(2);
   const paging = {
     limit: dice.pick(focus ? [1, 2, 10, 100] : [2, 2, 100, 1_000]),
     reverse: dice.oneIn(2),
@@ -179,7 +177,7 @@ export async function history(caller: Caller): Promise<void> {
     .map((each) => ({
       revision: each.mod_revision,
       type: each.removed ?? 'put',
-      attribution: attributionOf(caller.hasAuthors ? each : {}),
+      attribution: attributionOf(each),
       entry: each.removed ? undefined : seenOf(each),
     }));
   const length = pages.at(-1)?.next_cursor
@@ -219,7 +217,7 @@ export async function feed(caller: Caller): Promise<void> {
   if (reply === undefined) return;
   const told = (reply.changes ?? []).map((change) => ({
     ...watchedEventOf(change),
-    attribution: attributionOf(caller.hasAuthors ? change : {}),
+    attribution: attributionOf(change),
   }));
   const mismatch = ({ log }: State) => {
     const due = log.changes.filter(
@@ -235,5 +233,5 @@ export async function feed(caller: Caller): Promise<void> {
   };
   caller.observe(call, { revision: after, weakFrom: after, mismatch });
   const changedAt = reply.changes?.at(-1)?.time;
-  if (changedAt !== undefined && caller.hasVersion('0.7.0')) await learnTime(caller, changedAt);
+  if (changedAt !== undefined) await learnTime(caller, changedAt);
 }

@@ -1,6 +1,5 @@
 /** A program that works as one person through one interface. It records each call, and the actions record its claims. */
 import type { CallOptions, KvClient, OperationName, ReplyOf, RequestOf } from '@kvstore/client';
-import { Limits } from '@kvstore/contract';
 import { Dice, type Seen } from '@kvstore/testing';
 import { satisfies } from 'semver';
 import type { Focus } from '../actions/focus.ts';
@@ -90,7 +89,7 @@ export class Caller {
     this.dice = new Dice(seed);
     this.calls = [];
     this.#timeoutMs = this.scene.drawTimeoutMs(new Dice(seed + 1));
-    if (this.hasAuthors) this.#drawMessage = messagesOfAction(new Dice(seed + 2));
+    this.#drawMessage = messagesOfAction(new Dice(seed + 2));
   }
 
   /** Now and then, this is a folder that the person may not use. */
@@ -113,15 +112,6 @@ export class Caller {
   /** Lets an action leave out the options that a release under test lacks. */
   hasVersion(version: string): boolean {
     return satisfies(this.scene.version, `>=${version}`);
-  }
-
-  get hasAuthors(): boolean {
-    return this.hasVersion('0.7.0');
-  }
-
-  /** The most operations of a transaction. */
-  get operationsMax(): number {
-    return this.hasVersion('0.7.0') ? Limits.transactionOperationsMax : 512;
   }
 
   nextId(): string {
@@ -201,7 +191,7 @@ export class Caller {
     const begun = {
       caller: this.name,
       person: this.person,
-      author: this.hasAuthors ? this.scene.rights.authorOf(this.person) : undefined,
+      author: this.scene.rights.authorOf(this.person),
       message,
       name,
       needs,

@@ -48,7 +48,7 @@ export class ExpiryWaves {
   }
 
   async #writeBacklog(ttlSeconds: number): Promise<void> {
-    const { operationsMax } = this.#writer;
+    const operationsMax = Limits.transactionOperationsMax;
     const writes = numberedKeys(`${ttlSeconds}/`, KEYS_PER_SECOND / operationsMax).map((name) => {
       const success = numberedKeys(`${name}/`, operationsMax).map(
         (key) => ({ type: 'put', key, value: '', ttl_seconds: ttlSeconds }) as const,

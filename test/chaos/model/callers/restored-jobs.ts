@@ -25,7 +25,6 @@ export async function restoreRunningJobs(
   admin: Administrator,
 ): Promise<void> {
   const caller = callers[0]!;
-  if (!caller.hasVersion('0.6.0')) return;
   const queueOf = (kv: KvClient) => kv.queue<number>('jobs', { prefix: PREFIX });
   const counts = () => withClient(caller, (kv) => queueOf(kv).counts());
   const untilDoneOnce = async (when: string): Promise<void> => {

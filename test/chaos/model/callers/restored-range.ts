@@ -28,7 +28,6 @@ export async function restoreBesideCallers(
   dice: Dice,
 ): Promise<void> {
   const caller = callers[0]!;
-  if (!caller.hasVersion('0.7.0')) return;
   const wanted = await withClient(caller, (kv) => drawState(kv, dice));
   const revision = await admin.revision();
   const old = await withClient(caller, (kv) => drawState(kv, dice));

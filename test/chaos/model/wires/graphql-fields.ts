@@ -4,8 +4,6 @@ import { CallError, type Fields } from './wire.ts';
 
 export interface GraphqlField {
   readonly name: string;
-  /** The first version whose schema has all of the selection. */
-  readonly since?: string;
   readonly selection: string | ((request: Fields) => string);
   /** Converts the field's value, if it has another form than the reply. */
   readonly reply?: (value: never) => unknown;
@@ -37,7 +35,6 @@ export const GRAPHQL_FIELDS: Partial<Record<OperationName, GraphqlField>> = {
   IndexQuery: { name: 'index', selection: listing, reply: page },
   History: {
     name: 'history',
-    since: '0.7.0',
     selection: `${PAGE} entries: nodes { removed author message ${ENTRY} }`,
     reply: page,
   },

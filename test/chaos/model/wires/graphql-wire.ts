@@ -3,7 +3,6 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { OperationName, ReplyOf, RequestOf } from '@kvstore/client';
 import { buildSchema, OperationTypeNode } from 'graphql';
-import { lt } from 'semver';
 import { root } from '../../../support/node-process.ts';
 import { GRAPHQL_FIELDS, type GraphqlField, WATCH_FIELD } from './graphql-fields.ts';
 import { errorOf, type Http, type HttpRequest } from './http.ts';
@@ -31,17 +30,14 @@ const NO_ARGUMENTS = ['count_only', 'keys_only', 'with_total', 'progress_ms'];
 
 export class GraphqlWire implements Wire {
   readonly #http: Http;
-  readonly #version: string;
 
-  constructor(http: Http, version: string) {
+  constructor(http: Http) {
     this.#http = http;
-    this.#version = version;
   }
 
   async call<Name extends OperationName>(name: Name, request: RequestOf<Name>, timeoutMs: number) {
     const field = GRAPHQL_FIELDS[name];
-    if (field === undefined || lt(this.#version, field.since ?? '0.0.0'))
-      return new RestWire(this.#http).call(name, request, timeoutMs);
+    if (field === undefined) return new RestWire(this.#http).call(name, request, timeoutMs);
     const { text } = await this.#http.send(requestOf(field, request as Fields), timeoutMs);
     return replyOf(field, JSON.parse(text) as Fields) as ReplyOf<Name>;
   }

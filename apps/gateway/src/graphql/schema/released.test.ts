@@ -25,7 +25,7 @@ function breakingChanges(release: string, source: string): readonly string[] {
   );
 }
 
-test.each(['2176e1d4', 'f2b7a88e', 'de9cc9d3', '5aa8b6ef', 'b06a07b4'])(
+test.each(['2176e1d4', 'f2b7a88e', 'de9cc9d3', '5aa8b6ef', 'b06a07b4', '74470262'])(
   'the schema has no breaking change since %s',
   (release) => {
     expect(breakingChanges(release, SCHEMA)).toEqual([]);

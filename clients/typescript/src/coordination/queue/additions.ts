@@ -39,7 +39,6 @@ const FIELDS_BYTES = 430;
 const SHARED_ATTEMPTS_MAX = 2;
 
 const ADDITION_KIND: BatchKind<Addition & BatchItem> = {
-  // A job takes two operations, and a store at the level of 0.6.0 allows 512 in a transaction.
   itemsMax: 256,
   bytesMax: 340 * 1_024,
   // A UTF-16 code unit takes up to three bytes in UTF-8.

@@ -6,7 +6,7 @@ import type { HostClient } from '../host.ts';
 import type { Lock } from '../locks/lock.ts';
 import type { Move, StoredJob } from './layout.ts';
 
-/** A transaction takes two batches, with up to three operations for each job. At the level of 0.6.0 it may have 512. */
+/** A transaction takes two batches, with up to three operations for each job. */
 export const BATCH_JOBS_MAX = 64;
 const BATCH_BYTES = 65_536;
 

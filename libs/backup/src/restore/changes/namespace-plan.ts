@@ -83,13 +83,6 @@ export class NamespacePlan {
     return this.counts.writtenKeys + this.counts.deletedKeys;
   }
 
-  /** The prefixes under which keys may have to be written in transactions. */
-  get transactionPrefixes(): readonly Uint8Array[] {
-    return this.#exchanges.length > 0
-      ? [this.#comparison.prefix]
-      : Array.from(this.#queues.folders, keyOf);
-  }
-
   /** Counts the differences, and finds the queues. Throws `BackupError` if the range splits a queue. */
   async survey(onCounted: (compared: ComparedKey) => void): Promise<void> {
     const { namespace, counts } = this;
@@ -140,7 +133,7 @@ export class NamespacePlan {
 
   /** Yields the single keys that differ now. */
   async *singleKeys(): AsyncGenerator<ComparedKey, void> {
-    const hasTransactions = this.transactionPrefixes.length > 0;
+    const hasTransactions = this.#exchanges.length > 0 || this.#queues.folders.size > 0;
     for await (const compared of this.#comparison.scan(this.namespace, this.#comparison.prefix)) {
       if (compared.action === 'keep' || this.#isSpared(compared)) continue;
       if (!hasTransactions || this.#isSingle(nameOf(compared.key))) yield compared;

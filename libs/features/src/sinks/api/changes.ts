@@ -29,7 +29,6 @@ import {
   TimeLeft,
   readWholeChunkedValue,
 } from '@kvstore/service';
-import { SINK_RUNS_LEVEL } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import {
   throwCompacted,
@@ -88,7 +87,6 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   const checkAccess = createAccessCheck(range, sink, context);
   orThrow(await checkAccess());
 
-  const namesRuns = sink !== undefined && context.client.featureLevel >= SINK_RUNS_LEVEL;
   const requestedCursor =
     after === '' ? cursorOfTime : sinkRequest.parseCursor(after, currentRevision);
   // Without a cursor in the request, the page begins at the sink's stored cursor. If there is no
@@ -96,7 +94,7 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   const start =
     sink === undefined
       ? { from: requestedCursor ?? cursorAfter(currentRevision), run: undefined }
-      : await acknowledge(name, requestedCursor, namesRuns ? runOf(after) : undefined, sinkRequest);
+      : await acknowledge(name, requestedCursor, runOf(after), sinkRequest);
   await sinkRequest.authorizeHistory(range, start.from.revision);
   const region = regionOf(context);
   const { client } = context.gateway;
@@ -129,7 +127,7 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   const isSinkDrained = sink !== undefined && firstEvent === undefined && !more;
   if (isSinkDrained && (await region.mirror?.follower.isReplaced()))
     throw new FailureException(failure('NOT_PRIMARY', SINK_MOVED_DETAIL));
-  const suffix = namesRuns && page.next.snapshot === undefined ? `-${start.run ?? FIRST_RUN}` : '';
+  const suffix = sink && page.next.snapshot === undefined ? `-${start.run ?? FIRST_RUN}` : '';
   const next = cursorText(requireStoreId(client), page.next) + suffix;
   // `large_value` asks for a value that the feed omits because of its size. The option requires a
   // limit of 1, so `firstEvent` is then the only event.

@@ -25,7 +25,7 @@ export interface Role {
   readonly claim_permissions?: readonly string[];
   /** The permissions with the verb `create`, as they were written. */
   readonly create_permissions?: readonly string[];
-  /** The same for the verb `history`. In the other lists, it would make the rules unreadable to 0.6.0. */
+  /** The same for the verb `history`. */
   readonly history_permissions?: readonly string[];
 }
 

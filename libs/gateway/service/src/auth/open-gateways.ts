@@ -5,7 +5,7 @@
  * in return.
  *
  * Open gateways are shown in the log, the status, `/readyz?verbose` and a metric. Such a gateway
- * is closed by the store's mark, unless it has `open_access` or runs version 0.6.0.
+ * is closed by the store's mark, unless it has `open_access`.
  *
  * Users are kept in the store and apply at every gateway, so a store with users has no open
  * gateway.

@@ -4,7 +4,7 @@
  *
  *   u32+(repeated: u64 revision · attribution)
  *
- * Below `AUTHORS_LEVEL` there are none, so a result then has the form that older gateways read.
+ * Below `AUTHORS_LEVEL` there are none.
  */
 import { ByteReader, ByteWriter, type Revision } from '@kvstore/std';
 import type { StoredRecord } from '../records/stored-record.ts';

@@ -328,7 +328,7 @@ test('a busy gateway does not ask the storage early', async () => {
 });
 
 test.each<[string, Partial<ReaderOptions>, 'linearizable' | 'lease']>([
-  ['beside the previous release', { featureLevel: () => LEVEL_FLOOR }, 'linearizable'],
+  ['below the floor', { featureLevel: () => LEVEL_FLOOR - 1 }, 'linearizable'],
   ['for a lease that has run out', { lease: () => undefined }, 'lease'],
 ])('the leader confirms itself %s', async (_, options, kind) => {
   const gateway = new Gateway('abc', '', options);

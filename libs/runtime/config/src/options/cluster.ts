@@ -71,7 +71,7 @@ export const clusterOptions = {
   featureLevelLimit: optionalRow(
     'feature_level_limit',
     levelLimit,
-    'Holds the feature level at this value, so that you can return to the previous release after an upgrade: 31 for 0.6.0. A store of an older release cannot be held. Set it on every node, gateway and backup service. Unset: the level rises once all processes are upgraded.',
+    'Holds the feature level at this value, so that you can return to the previous release after an upgrade: 34 for 0.7.0. A store of an older release cannot be held. Set it on every node, gateway and backup service. Unset: the level rises once all processes are upgraded.',
   ),
   natsUrl: row(
     'nats_url',

@@ -27,12 +27,7 @@ import type { Draft, MirrorReadResponse, RequestOf } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { conditionFailed, FailureException, orThrow } from '@kvstore/contract';
 import { requireStoreId } from '@kvstore/service';
-import {
-  AUTHORS_LEVEL,
-  type FoundDefinition,
-  type MirrorState,
-  LEVEL_FLOOR,
-} from '@kvstore/state-machine';
+import { type FoundDefinition, type MirrorState, LEVEL_FLOOR } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import { phaseOf, type Sink } from '../../../feed/api/index.ts';
 import { DEFINITION_KINDS } from '../../../apply.ts';
@@ -98,8 +93,7 @@ export async function readPage(
   const contact = { lineage: state.lineage, level: request.level };
   const standby = { cluster: request.mirror, owner, contact };
   // An edge needs only the permission to read its keys, which does not include their authors.
-  const sendsAuthors = isStandby && request.level >= AUTHORS_LEVEL;
-  const reader = new PageReader(client, range, room, { sendsAuthors });
+  const reader = new PageReader(client, range, room, { sendsAuthors: isStandby });
   const startsCopy = request.position === NEW_COPY_POSITION;
   const from = startsCopy
     ? reader.beginCopy(await revisionForNewCopy(client, state, currentRevision))

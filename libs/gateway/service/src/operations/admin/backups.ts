@@ -12,7 +12,7 @@ import {
   type RestoreRange,
 } from '@kvstore/contract';
 import type { Handlers, OperationContext } from '../operation.ts';
-import { backupIdOf, failureIn, restore, restoreDocument, restorePreview } from './restore.ts';
+import { backupIdOf, refusalOf, restore, restoreDocument, restorePreview } from './restore.ts';
 
 async function callBackupService(
   request: BackupRequest,
@@ -20,8 +20,7 @@ async function callBackupService(
 ): Promise<{ readonly backups: Draft<Backups> } | Failure> {
   const report = await client.admin.backups(request, timeoutMs);
   if (isFailure(report)) return report;
-  const refusal = request.kind === 'restore-cancel' ? failureIn(report) : undefined;
-  if (refusal !== undefined) return refusal;
+  if (request.kind === 'restore-cancel' && report.refused) return refusalOf(report.refused);
   const lastRestore = report.restore && (await restoreAccess.withLockoutWarning(report.restore));
   return { backups: documentOf({ ...report, restore: lastRestore }) };
 }

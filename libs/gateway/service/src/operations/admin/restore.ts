@@ -2,11 +2,9 @@
 import type { Draft, RequestOf, RestoreState as RestoreMessage } from '@kvstore/api';
 import {
   BACKUP_ID,
-  type BackupReport,
   type BackupTrouble,
   type ErrorCode,
   type Failure,
-  failure,
   isFailure,
   type RestoreRequest,
   type RestoreState,
@@ -42,16 +40,9 @@ export const restorePreview: Handler<'RestorePreview'> = async (request, context
   const previewRequest = { ...requestOf(request, context), kind: 'restore-preview' } as const;
   const report = await context.client.admin.backups(previewRequest, context.timeoutMs);
   if (isFailure(report)) return report;
-  return failureIn(report) ?? { restore: report.preview && restoreDocument(report.preview) };
+  if (report.refused !== undefined) return refusalOf(report.refused);
+  return { restore: report.preview && restoreDocument(report.preview) };
 };
-
-/** For a dry run or a cancellation, which a backup service of 0.6.0 answers without doing anything. */
-export function failureIn({ refused, unfinishedRestores }: BackupReport): Failure | undefined {
-  if (refused !== undefined) return refusalOf(refused);
-  if (unfinishedRestores !== undefined) return undefined;
-  const detail = 'Nothing was changed: the backup service is older than 0.7.0. Finish the upgrade.';
-  return { ...failure('UNAVAILABLE', detail), retryable: false };
-}
 
 function requestOf(
   request: RequestOf<'Restore'>,
@@ -119,7 +110,7 @@ const CODES: Readonly<Record<string, ErrorCode>> = {
 };
 const CONFLICT = 409;
 
-function refusalOf({ code: reason, message, remedy }: BackupTrouble): Failure {
+export function refusalOf({ code: reason, message, remedy }: BackupTrouble): Failure {
   const code = CODES[reason] ?? 'CONDITION_FAILED';
   const detail = `Nothing was changed: ${message}. ${remedy}`.trim();
   // The reason is the code of the backup service, and not one of `CONDITION_REASONS`.

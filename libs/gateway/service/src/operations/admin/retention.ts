@@ -81,15 +81,9 @@ async function discardUnarchived({ client, timeoutMs }: Context): Promise<Failur
   if (isFailure(nodes)) return nodes;
   if (nodes.some(({ consensus }) => consensus?.space !== undefined)) return undefined;
   // A member may have acted without answering in time.
-  if (nodes.some(({ consensus }) => consensus === undefined)) {
-    return failure(
-      'COMMIT_UNKNOWN',
-      'No member has confirmed that it has given up its unarchived log, but some may have. Repeat the request, which is safe.',
-    );
-  }
   return failure(
-    'UNAVAILABLE',
-    'no member has given up its unarchived log: that needs version 0.6.0, so upgrade the members',
+    'COMMIT_UNKNOWN',
+    'No member has confirmed that it has given up its unarchived log, but some may have. Repeat the request, which is safe.',
   );
 }
 
