@@ -45,6 +45,20 @@ export const KNOWN_CASES = {
     expect((await trial.atomicWrite('transaction', replace(count))).code).toBe('OK');
   },
 
+  async 'transactions: 4,096 comparisons with a number'(trial) {
+    await putAll(trial, 1, () => ({ key: keyOf(0), value: `1e${'9'.repeat(254)}` }));
+    const compare = times(Limits.transactionOperationsMax, () => ({
+      key: keyOf(0),
+      target: 'VALUE',
+      op: 'GREATER',
+      decimal: `1e${'9'.repeat(32)}`,
+    }));
+    const codes = await codesOf(trial, 'compare', 1, () =>
+      trial.clients.send('REST', 'Transaction', { compare }),
+    );
+    expect(codes).toEqual(['OK']);
+  },
+
   async 'indexes: a batch and a range delete of 1,000 long keys'(trial) {
     await addIndexes(trial, 1);
     const entries = times(1_000, (n) => tagged(n, 1_000));

@@ -27,6 +27,7 @@ import {
   type Compare,
   type Condition,
   CREATION_INDEX_LEVEL,
+  DECIMAL_COMPARE_LEVEL,
   decodeRecord,
   decodeResult,
   type DefinitionChange,
@@ -132,6 +133,7 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-32': { level: 32, hasLives: true },
   'level-33': { level: 33, hasLives: true },
   'level-34': { level: 34, hasLives: true },
+  'level-35': { level: 35, hasLives: true },
 };
 
 /** The levels that have changed what a mirror applies, and the entry from which their logs have a mirror. */
@@ -791,6 +793,9 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
             { key: a, target: 'exists', relation: 'equal', operand: 1 },
             { key, target: 'version', relation: pick('less', 'greater'), operand: random.below(4) },
             { key: n, target: 'value', relation: 'not-equal', operand: encodeUtf8('3') },
+            ...(level >= DECIMAL_COMPARE_LEVEL
+              ? [{ key: n, target: 'decimal', relation: 'less', operand: encodeUtf8('2.5') }]
+              : []),
           ].slice(random.below(4)) as Compare[],
           success: [
             { kind: 'add', key: n, by: random.below(9) - 4 },

@@ -46,8 +46,9 @@
  *   33. A flat transaction has up to 4,096 operations, and conditions on ranges.
  *   34. A revision has an author, and may have a message. All members answer term queries and early
  *       reads. Commit 74470262.
+ *   35. A transaction compares a value as a number.
  */
-export const FEATURE_LEVEL = 34;
+export const FEATURE_LEVEL = 35;
 
 /**
  * The level of the previous release. No gateway or backup service serves below it, so only apply
@@ -59,7 +60,9 @@ export const LEVEL_FLOOR = 34;
  * What a user gains from each level above `LEVEL_FLOOR`. The status of a held store lists these.
  * The build fails until a new level has its line.
  */
-export const LEVEL_FEATURES = {} satisfies Record<number, string> &
+export const LEVEL_FEATURES = {
+  35: 'comparisons of a value as a number',
+} satisfies Record<number, string> &
   Record<Exclude<typeof FEATURE_LEVEL, typeof LEVEL_FLOOR>, string>;
 
 export const NESTED_TRANSACTIONS_LEVEL = 17;
@@ -79,6 +82,7 @@ export const RESTORED_TRANSACTIONS_LEVEL = 32;
 export const JSON_COUNTERS_LEVEL = 32;
 export const FOLDER_TRANSACTIONS_LEVEL = 33;
 export const AUTHORS_LEVEL = 34;
+export const DECIMAL_COMPARE_LEVEL = 35;
 
 /** The level of the first release, which cannot open data of a higher level. */
 export const FIRST_RELEASE_LEVEL = 1;

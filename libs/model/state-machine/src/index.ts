@@ -62,7 +62,8 @@ export type { UploadChunkCommand } from './commands/upload-chunk.ts';
 export type { UploadDiscardCommand } from './commands/upload-discard.ts';
 export type { WriteType } from './commands/write-type.ts';
 export type { Condition, Tag, Write } from './commands/write.ts';
-export { type Compare, comparisonHolds } from './keys/compare.ts';
+export { type Compare, comparedLength, comparisonHolds } from './keys/compare.ts';
+export { DECIMAL_BYTES_MAX, decimalOf } from './keys/decimal.ts';
 export { firstFailed } from './keys/conditions.ts';
 export type { DefinitionKind, RestorePause } from './features/definition-kind.ts';
 export { AUDIT_ANCHORS_KIND, DefinitionKinds, opaqueKind } from './features/definition-kinds.ts';
@@ -76,6 +77,7 @@ export {
 } from './features/definition-table.ts';
 export {
   AUTHORS_LEVEL,
+  DECIMAL_COMPARE_LEVEL,
   FEATURE_LEVEL,
   FeatureLevelError,
   LEASE_IMPORT_LEVEL,

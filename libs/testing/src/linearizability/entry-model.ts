@@ -118,13 +118,16 @@ function holds({ target, relation, operand }: Compare, entry: Entry | undefined)
   if (target === 'value') {
     return entry !== undefined && (entry.value === operand) === (relation === 'equal');
   }
-  const number = numberOf(target, entry);
+  const number = target === 'decimal' ? Number(entry?.value) : numberOf(target, entry);
   if (relation === 'less') return number < operand;
   if (relation === 'greater') return number > operand;
   return (number === operand) === (relation === 'equal');
 }
 
-function numberOf(target: Exclude<Compare['target'], 'value'>, entry: Entry | undefined): number {
+function numberOf(
+  target: Exclude<Compare['target'], 'value' | 'decimal'>,
+  entry: Entry | undefined,
+): number {
   if (entry === undefined) return 0;
   switch (target) {
     case 'version':

@@ -150,6 +150,7 @@ function isTrue({ target, relation, operand }: Compare, stored: Stored | undefin
   if (target === 'value' && stored === undefined) return false;
   const has = {
     value: stored?.value,
+    decimal: Number(stored?.value),
     version: stored?.version ?? 0,
     'mod-revision': stored?.modRevision ?? 0,
     'create-revision': stored?.createRevision ?? 0,

@@ -18,6 +18,7 @@ export type Compare = {
       readonly relation: 'equal' | 'not-equal' | 'less' | 'greater';
       readonly operand: number;
     }
+  | { readonly target: 'decimal'; readonly relation: 'less' | 'greater'; readonly operand: number }
   | { readonly target: 'value'; readonly relation: 'equal' | 'not-equal'; readonly operand: string }
 );
 

@@ -27,6 +27,7 @@ import {
   guardedTransaction,
   increment,
   largeTransaction,
+  limitedAddition,
   readingTransaction,
   snapshotRead,
   transaction,
@@ -69,6 +70,7 @@ const OPERATIONS: Readonly<Record<OperationName | 'Watch', Coverage>> = {
   Transaction: [
     transaction,
     guardedTransaction,
+    limitedAddition,
     checkedRange,
     largeTransaction,
     readingTransaction,

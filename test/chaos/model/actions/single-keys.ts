@@ -288,7 +288,7 @@ export async function expireKey(
 
 export function equals(
   key: string,
-  target: Exclude<Compare['target'], 'value'>,
+  target: Exclude<Compare['target'], 'value' | 'decimal'>,
   operand: number,
 ): Compare {
   return { key, target, relation: 'equal', operand };

@@ -51,6 +51,19 @@ async function commitDrawn(caller: Caller, kinds: readonly Step['kind'][]): Prom
   await commit(caller, { compares, success: drawBranch(), failure });
 }
 
+/** Adds to a counter only on one side of a limit, as a balance or a rate limiter does. */
+export function limitedAddition(caller: Caller): Promise<void> {
+  if (!caller.hasVersion('0.8.0')) return transaction(caller);
+  const { dice } = caller;
+  const key = drawCounter(caller);
+  const relation = dice.pick(['less', 'greater'] as const);
+  return commit(caller, {
+    compares: [{ key, target: 'decimal', relation, operand: dice.below(AMOUNT_MAX) * 8 }],
+    success: [{ kind: 'add', key, by: dice.below(AMOUNT_MAX) + 1 }],
+    failure: [{ kind: 'get', key }],
+  });
+}
+
 /** Writes a key, and replaces it if it is unchanged: by a comparison of its value, or by a condition of the operation. */
 export async function guardedTransaction(caller: Caller): Promise<void> {
   const { dice, seen } = caller;
@@ -216,6 +229,7 @@ function drawCompare({ dice, seen }: Caller, key: string): Compare {
 }
 
 function compareOf({ key, target, relation, operand }: Compare): Request['compare'][number] {
+  if (target === 'decimal') return { key, target: 'value', op: relation, decimal: String(operand) };
   const named = { target: target.replace('-', '_'), op: relation.replace('-', '_') };
   return {
     key,

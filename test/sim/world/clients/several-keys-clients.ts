@@ -81,8 +81,9 @@ export class SeveralKeysClients {
       kind: 'transaction',
       compares: compares.map((compare) => {
         const key = encodeUtf8(compare.key);
-        if (compare.target !== 'value') return { ...compare, key };
-        return { ...compare, key, operand: encodeUtf8(compare.operand) };
+        const { relation, target, operand } = compare;
+        if (target !== 'value' && target !== 'decimal') return { key, relation, target, operand };
+        return { key, relation, target, operand: encodeUtf8(String(operand)) };
       }),
       success: success.map(operationOf),
       failure: failure.map(operationOf),

@@ -384,6 +384,7 @@ export interface CompareInput {
   readonly target: 'VERSION' | 'CREATE_REVISION' | 'MOD_REVISION' | 'VALUE' | 'EXISTS';
   readonly op?: 'EQUAL' | 'NOT_EQUAL' | 'LESS' | 'GREATER' | null;
   readonly number?: number | null;
+  readonly decimal?: string | null;
   readonly text?: string | null;
   readonly json?: JsonInput | null;
   readonly value?: Uint8Array | null;

@@ -14,7 +14,7 @@ import type {
 import type { GraphqlContext } from '../graphql-context.ts';
 import type { GraphqlForm, RequestFields } from '../messages.ts';
 import type { KeyLocation } from './entry-identity.ts';
-import { valueOf, withValue } from './value-input.ts';
+import { valueOf, withOperand, withValue } from './value-input.ts';
 
 interface FailedCondition {
   readonly operation: number;
@@ -114,7 +114,7 @@ export class MutationResolver {
     const request: RequestFields<'Transaction'> = {
       ...input,
       operations: input.operations?.map(operationOf),
-      compare: input.compare?.map((each) => ({ ...each, value: valueOf(each) })),
+      compare: input.compare?.map(withOperand),
       success: input.success?.map(operationOf),
       failure: input.failure?.map(operationOf),
     };

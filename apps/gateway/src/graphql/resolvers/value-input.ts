@@ -4,7 +4,8 @@
  */
 import { JSON_CONTENT_TYPE } from '@kvstore/api';
 import { refuse } from '@kvstore/contract';
-import type { PutInput } from '../gen/arguments.ts';
+import { isJsonNumber, refuseOrderByDigits } from '../../compared-operand.ts';
+import type { CompareInput, PutInput } from '../gen/arguments.ts';
 import { checkedText } from '../messages.ts';
 
 type ValueInput = Pick<PutInput, 'text' | 'json' | 'value' | 'contentType' | 'contentEncoding'>;
@@ -30,6 +31,16 @@ export function withValue<Input extends ValueInput>(input: Input): Input {
   if (!input.json) return { ...input, value };
   if (input.contentEncoding) refuse('A json value cannot be compressed: omit contentEncoding.');
   return { ...input, value, contentType: input.contentType || JSON_CONTENT_TYPE };
+}
+
+/** Returns the request fields for a comparison. */
+export function withOperand(input: CompareInput, index: number): CompareInput {
+  const { json, text, op, decimal } = input;
+  const value = valueOf(input);
+  if (json && isJsonNumber(json.jsonText) && !decimal) return { ...input, decimal: json.jsonText };
+  if (op === 'LESS' || op === 'GREATER')
+    refuseOrderByDigits(json?.jsonText ?? text ?? '', index, 'value, in base64');
+  return { ...input, value: value ?? null };
 }
 
 const NO_VALUE =

@@ -149,15 +149,21 @@ input CompareInput {
   "The comparison operator."
   op: CompareOp = EQUAL
   """
-  The number to compare with, for every \`target\` except VALUE. For the target EXISTS, use 1 (the
-  key exists) or 0 (it does not).
+  The number to compare with. For the target EXISTS, use 1 (the key exists) or 0 (it does not). For
+  VALUE, it acts like \`decimal\`.
   """
   number: BigInt
+  """
+  The number to compare with the key's stored value, such as "100" or "-0.5", if \`target\` is VALUE.
+  All its digits count. If the stored value is no number, the comparison is false.
+  """
+  decimal: String
   "The text to compare with the key's stored value, if \`target\` is VALUE."
   text: String
   """
-  The JSON to compare with the key's stored value, if \`target\` is VALUE. It is serialised without
-  white space and compared with the stored bytes, so the order of members matters.
+  The JSON to compare with the key's stored value, if \`target\` is VALUE. A number acts like
+  \`decimal\`. Anything else is serialised without white space and compared with the stored bytes, so
+  the order of members matters.
   """
   json: JSON
   "The bytes to compare with the key's stored value, if \`target\` is VALUE."
@@ -175,7 +181,7 @@ enum CompareTarget {
   CREATE_REVISION
   "The revision of the last write to the key."
   MOD_REVISION
-  "The value of the key, compared byte for byte."
+  "The value of the key. It is compared as a number with a number, and otherwise byte for byte."
   VALUE
   "The existence of the key: 1 if it exists, otherwise 0."
   EXISTS

@@ -4,12 +4,14 @@
  * the operand of a comparison, whatever its type. Throws `FieldError` for invalid input, such as a
  * field given both inside and outside `transaction`.
  */
-import { FieldError } from '@kvstore/api';
+import { FieldError, storedJson } from '@kvstore/api';
+import { isJsonNumber, refuseOrderByDigits } from '../../compared-operand.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
 export const RELATIONS: Fields = { '=': 'equal', '!=': 'not_equal', '<': 'less', '>': 'greater' };
 const OPERATOR_CHOICES = `one of ${Object.keys(RELATIONS).join(' ')}`;
+const EXACT_DIGITS = 15;
 const ITEM_LIST_FIELDS = ['operations', 'compare', 'if_unchanged', 'success', 'failure'];
 
 export function transactionBody(body: unknown): unknown {
@@ -43,20 +45,46 @@ function checkNamespaces(body: Fields): void {
   }
 }
 
-/**
- * Replaces a symbol in `op` by its name. Moves a numeric or boolean `value` to the declared field
- * `number` (a boolean as 0 or 1), unless that field is given too.
- */
+/** Replaces a symbol in `op` by its name, and moves a number to the field that is declared for it. */
 function normalizeComparison(body: unknown, index: number): unknown {
   if (!isObject(body)) return body;
-  const { op, value, ...others } = body;
-  const isNumber =
-    (typeof value === 'number' || typeof value === 'boolean') && !Object.hasOwn(others, 'number');
-  return {
-    ...others,
-    ...(op !== undefined && { op: parseRelation(op, index) }),
-    ...(value !== undefined && (isNumber ? { number: Number(value) } : { value })),
-  };
+  const op = body['op'] === undefined ? undefined : parseRelation(body['op'], index);
+  const comparison = op === undefined ? body : { ...body, op };
+  if (String(body['target']).toLowerCase() !== 'value') return withNumber(comparison);
+  const { json, value, encoding } = body;
+  const text = json === undefined ? value : storedJson(json);
+  if (typeof value === 'number') return withDecimal(comparison, 'value', digitsOf(value, index));
+  if (typeof text !== 'string') return comparison;
+  if (json !== undefined && isJsonNumber(text)) return withDecimal(comparison, 'json', text);
+  if ((op === 'less' || op === 'greater') && encoding !== 'base64')
+    refuseOrderByDigits(text, index, 'value with "encoding": "base64"');
+  return comparison;
+}
+
+/** Moves a numeric or boolean `value` to `number` (a boolean as 0 or 1), unless that is given too. */
+function withNumber(comparison: Fields): Fields {
+  const { value, ...others } = comparison;
+  const isNumber = typeof value === 'number' || typeof value === 'boolean';
+  return isNumber && !Object.hasOwn(others, 'number')
+    ? { ...others, number: Number(value) }
+    : comparison;
+}
+
+function withDecimal(comparison: Fields, name: string, decimal: string): Fields {
+  const { [name]: _, ...others } = comparison;
+  return Object.hasOwn(others, 'decimal') ? comparison : { ...others, decimal };
+}
+
+/** The parser rounds the numbers in `value` to doubles, and keeps all digits only in `json`. */
+function digitsOf(value: number, index: number): string {
+  if (
+    Number.isSafeInteger(value) ||
+    (Number(value.toPrecision(EXACT_DIGITS)) === value && Math.abs(value) < Number.MAX_SAFE_INTEGER)
+  )
+    return String(value);
+  throw new FieldError(
+    `The body has more than ${EXACT_DIGITS} digits in compare[${index}].value: give that number in json.`,
+  );
 }
 
 function parseRelation(op: unknown, index: number): unknown {

@@ -61,9 +61,9 @@ const COMPARE_OVERRIDES: Readonly<Record<string, Schema>> = {
     description: 'The comparison operator. Default: `=`.',
   },
   value: {
-    type: ['string', 'integer', 'boolean'],
+    type: ['string', 'number', 'boolean'],
     description:
-      'The operand to compare with: text for the target `value`, a boolean for `exists`, otherwise a number.',
+      'The operand to compare with: text or a number for the target `value`, a boolean for `exists`, otherwise a number.',
   },
 };
 

@@ -121,6 +121,10 @@ export class KvApi {
     this.values = values;
   }
 
+  get featureLevel(): number {
+    return this.#client.featureLevel;
+  }
+
   /** Checks the request and carries out its write. */
   write<Request extends ClientWrite>(
     request: Request,

@@ -22,6 +22,7 @@ import {
 import { failure, FailureException, orThrow } from '@kvstore/contract';
 import {
   type Compare,
+  comparedLength,
   comparisonHolds,
   type FailedCompare,
   failureOfRange,
@@ -182,16 +183,16 @@ class SnapshotReads {
     return { count, newest };
   }
 
-  /** The value, or as many chunks of a large one as it takes to be longer than the operand. */
+  /** The value, or as many chunks of a large one as decide the comparison. */
   async comparedValue(
     compare: Compare,
     entry: KvEntry | undefined,
     { revision }: ReadPoint,
   ): Promise<Uint8Array | undefined> {
-    if (compare.target !== 'value' || entry?.chunks === undefined) return entry?.value;
+    if (entry?.chunks === undefined) return entry?.value;
     const { upload, count } = entry.chunks;
     let value: Uint8Array = NO_BYTES;
-    for (let n = 0; n < count && value.length <= compare.operand.length; n++) {
+    for (let n = 0; n < count && value.length < comparedLength(compare); n++) {
       const query = { kind: 'chunk', upload, n } as const;
       const answer = await this.#client.query(query, followUpOptions(revision), this.#timeoutMs);
       const { chunk } = orThrow(answer).result;

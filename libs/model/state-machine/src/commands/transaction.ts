@@ -75,9 +75,10 @@ export const transaction: WriteType<TransactionCommand> = {
   number: COMMAND_NUMBER,
   requiredLevel(request) {
     const { ranges, compares, success, failure } = request;
-    if (ranges !== undefined || sizeOf(request) > SMALL_TRANSACTION_MAX)
-      return FOLDER_TRANSACTIONS_LEVEL;
-    let level = Math.max(levelOfOperations(success), levelOfOperations(failure));
+    const isLarge = ranges !== undefined || sizeOf(request) > SMALL_TRANSACTION_MAX;
+    let level = isLarge
+      ? FOLDER_TRANSACTIONS_LEVEL
+      : Math.max(levelOfOperations(success), levelOfOperations(failure));
     for (const each of compares) level = Math.max(level, compareLevel(each));
     return level;
   },

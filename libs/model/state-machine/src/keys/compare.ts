@@ -1,6 +1,6 @@
 /**
  * Comparisons of a transaction. For a missing key all numbers are 0, and a comparison of its value
- * never holds.
+ * never holds. The target `value` orders bytes, and `decimal` reads the value as a number.
  */
 import {
   assertNever,
@@ -10,22 +10,35 @@ import {
   DecodeError,
 } from '@kvstore/std';
 import { readKey } from '../commands/wire-fields.ts';
+import { DECIMAL_COMPARE_LEVEL } from '../feature-level.ts';
+import { compareDecimals, DECIMAL_BYTES_MAX, decimalOf } from './decimal.ts';
 
-const TARGETS = ['version', 'create-revision', 'mod-revision', 'exists', 'value', 'lease'] as const;
+const TARGETS = [
+  'version',
+  'create-revision',
+  'mod-revision',
+  'exists',
+  'value',
+  'lease',
+  'decimal',
+] as const;
+type ValueTarget = 'value' | 'decimal';
+type NumberTarget = Exclude<(typeof TARGETS)[number], ValueTarget>;
 export const RELATIONS = ['equal', 'not-equal', 'less', 'greater'] as const;
 export type Relation = (typeof RELATIONS)[number];
 
 export type Compare = { readonly key: Uint8Array; readonly relation: Relation } & (
   | {
-      readonly target: Exclude<(typeof TARGETS)[number], 'value'>;
+      readonly target: NumberTarget;
       /** 0..2^53-1. For `exists`: 0 or 1. */
       readonly operand: number;
     }
-  | { readonly target: 'value'; readonly operand: Uint8Array }
+  | { readonly target: ValueTarget; readonly operand: Uint8Array }
 );
 
 /** The lowest feature level that can express the comparison. */
-export function compareLevel({ target }: Compare): number {
+export function compareLevel({ target }: Pick<Compare, 'target'>): number {
+  if (target === 'decimal') return DECIMAL_COMPARE_LEVEL;
   return target === 'lease' ? 3 : 2;
 }
 
@@ -38,6 +51,15 @@ export interface ComparedKey {
 }
 
 /**
+ * How many bytes of the value decide the comparison. It is one more than can match, so that a value
+ * that merely starts with the operand, or with a number, is told apart.
+ */
+export function comparedLength({ target, operand }: Compare): number {
+  if (typeof operand === 'number') return 0;
+  return (target === 'decimal' ? DECIMAL_BYTES_MAX : operand.length) + 1;
+}
+
+/**
  * `valueOf` is called only to compare the value of an existing key. It may return only the beginning
  * of a long value, but at least `length` bytes.
  */
@@ -46,22 +68,18 @@ export function comparisonHolds(
   subject: ComparedKey | undefined,
   valueOf: (length: number) => Uint8Array | undefined,
 ): boolean {
-  if (compare.target === 'value') {
-    // Read one extra byte, so that a value that merely starts with the operand does not compare
-    // equal.
-    const value = subject && valueOf(compare.operand.length + 1);
-    return (
-      value !== undefined &&
-      satisfiesRelation(compare.relation, compareBytes(value, compare.operand))
-    );
-  }
-  return satisfiesRelation(compare.relation, numberOf(compare.target, subject) - compare.operand);
+  const { relation, target, operand } = compare;
+  if (typeof operand === 'number')
+    return satisfiesRelation(relation, numberOf(target as NumberTarget, subject) - operand);
+  const value = subject && valueOf(comparedLength(compare));
+  if (value === undefined) return false;
+  if (target === 'value') return satisfiesRelation(relation, compareBytes(value, operand));
+  const [stored, given] = [decimalOf(value), decimalOf(operand)];
+  if (stored === undefined || given === undefined) return false;
+  return satisfiesRelation(relation, compareDecimals(stored, given));
 }
 
-function numberOf(
-  target: Exclude<Compare['target'], 'value'>,
-  subject: ComparedKey | undefined,
-): number {
+function numberOf(target: NumberTarget, subject: ComparedKey | undefined): number {
   if (subject === undefined) return 0;
   switch (target) {
     case 'version':
@@ -108,10 +126,10 @@ export function readCompare(reader: ByteReader, level: number): Compare {
   const key = readKey(reader);
   const target = TARGETS[reader.u8()];
   const relation = RELATIONS[reader.u8()];
-  if (target === undefined || relation === undefined || (target === 'lease' && level < 3)) {
+  if (target === undefined || relation === undefined || level < compareLevel({ target })) {
     throw new DecodeError('unknown comparison');
   }
-  return target === 'value'
+  return target === 'value' || target === 'decimal'
     ? { key, relation, target, operand: reader.bytes32() }
     : { key, relation, target, operand: reader.u64() };
 }

@@ -7,7 +7,7 @@
  * `operations` its `success` branch. In either form, `if_unchanged` adds comparisons, and the
  * request fails if an operation is rejected.
  */
-import type { Compare as CompareMessage, RangeCondition, TransactionOperation } from '@kvstore/api';
+import type { RangeCondition, TransactionOperation } from '@kvstore/api';
 import { conditionFailed, type Failure, isFailure } from '@kvstore/contract';
 import {
   type Compare,
@@ -19,6 +19,7 @@ import { describeKeyState } from '../../kv/rejection.ts';
 import { bytesOf, contentOf, namespaceOf, refuseField, ttlOf } from '../fields.ts';
 import type { Handler } from '../operation.ts';
 import { TimeLeft } from '../time-left.ts';
+import { compareOf } from './comparisons.ts';
 import { describeChangedRange, rangeConditionOf } from './range-conditions.ts';
 import { TransactionAnswer } from './transaction-answer.ts';
 import { checkTransactionForm } from './transaction-form.ts';
@@ -39,7 +40,9 @@ export const transaction: Handler<'Transaction'> = async (request, context) => {
     message: request.message || undefined,
     idempotencyKey: request.idempotency_key || undefined,
     ranges: ranges.length === 0 ? undefined : ranges.map(rangeConditionOf),
-    compares: isBranching ? request.compare.map(compareOf) : conditions.map((each) => each.compare),
+    compares: isBranching
+      ? request.compare.map((each, index) => compareOf(each, index, kv.featureLevel))
+      : conditions.map((each) => each.compare),
     success: onSuccess.map(operationOf),
     failure: request.failure.map(operationOf),
   };
@@ -140,38 +143,6 @@ function conflictFailure(
 function actualOf(name: string, version: number, modRevision: number): number | boolean {
   if (name === 'if_version_match') return version;
   return name === 'if_exists' ? version > 0 : modRevision;
-}
-
-const TARGETS = {
-  VERSION: 'version',
-  CREATE_REVISION: 'create-revision',
-  MOD_REVISION: 'mod-revision',
-  EXISTS: 'exists',
-} as const;
-const RELATIONS = {
-  COMPARE_OP_UNSPECIFIED: 'equal',
-  EQUAL: 'equal',
-  NOT_EQUAL: 'not-equal',
-  LESS: 'less',
-  GREATER: 'greater',
-} as const;
-
-function compareOf({ key, target, op, value, number }: CompareMessage, index: number): Compare {
-  const relation = RELATIONS[op];
-  if (target === 'COMPARE_TARGET_UNSPECIFIED') {
-    return refuseField(`compare[${index}].target is missing`);
-  }
-  if (target === 'VALUE') {
-    if (value === undefined) {
-      return refuseField(`compare[${index}] compares a value: it needs a string or bytes`);
-    }
-    return { key: bytesOf(key), relation, target: 'value', operand: value };
-  }
-  if (number === undefined || (target === 'EXISTS' && number > 1)) {
-    const needed = target === 'EXISTS' ? 'true or false, or 1 or 0' : 'a number';
-    return refuseField(`compare[${index}] compares ${target}: it needs ${needed}`);
-  }
-  return { key: bytesOf(key), relation, target: TARGETS[target], operand: number };
 }
 
 function operationOf(operation: TransactionOperation, index: number): Operation {
