@@ -1,12 +1,13 @@
 /**
  * Converts YAML to JSON text, which the readers of JSON then check. Numbers keep their digits, and
  * values keep their lines, so a later error names the line in the YAML. Aliases and merges (`<<`)
- * are written out.
+ * are written out. An empty member, such as `password:`, sets nothing, and is left out.
  */
 import {
   type Alias,
   isAlias,
   isMap,
+  isScalar,
   isSeq,
   type Document,
   type ParsedNode,
@@ -21,6 +22,8 @@ import { type Refusal, YamlText } from './yaml-text.ts';
 export const ALIASED_CHARS_MAX = 16 * 1024 * 1024;
 /** YAML 1.1 reads `010` as 8, and YAML 1.2 as 10. Its author may have meant text. */
 const LEADING_ZERO = /^[+-]?0[\d_]/;
+/** A phone number would lose its plus, and an address or a hash its letters. */
+const TEXT_LIKE_INTEGER = /^\+|^-?0x[\da-f_]{17}/i;
 const STANDARD_TAG = 'tag:yaml.org,2002:';
 const JSON_TAGS = /^(!|tag:yaml\.org,2002:(str|int|float|bool|null|map|seq|merge|timestamp))$/;
 
@@ -36,6 +39,8 @@ interface Converted {
   /** Of a mapping: the JSON of each member, with its name. */
   readonly members?: ReadonlyMap<string, string>;
   readonly items?: readonly Converted[];
+  /** Whether nothing is written there, or a mapping has only such members. */
+  readonly isEmpty?: boolean;
 }
 
 const ONLY_DOCUMENT: DocumentChoice = { number: undefined, remedy: 'join them' };
@@ -46,7 +51,15 @@ export function yamlToJson(text: string, refusal: Refusal, choice = ONLY_DOCUMEN
   const document = choose(yaml, choice);
   if (document === undefined) return '';
   yaml.requireValid(document);
-  return new Conversion(yaml).node(document.contents).json;
+  const { contents } = document;
+  const { json } = new Conversion(yaml).node(contents);
+  // Lines such as `host=b` are valid YAML: together they are one text.
+  if (isScalar(contents) && contents.type === 'PLAIN' && typeof contents.value === 'string') {
+    const cause =
+      'this YAML is one text: write each setting as name: value, or put the text in quotes';
+    yaml.refuse(contents.range[0], cause);
+  }
+  return json;
 }
 
 function choose(yaml: YamlText, { number, remedy }: DocumentChoice): Document.Parsed | undefined {
@@ -75,7 +88,7 @@ class Conversion {
 
   /** `name` is given for the value of a mapping's member. */
   node(node: ParsedNode | null, name?: Scalar.Parsed): Converted {
-    if (node === null) return { json: 'null' };
+    if (node === null) return { json: 'null', isEmpty: true };
     const breaks = this.#lineBreaksUpTo(node.range[0]);
     const value = isAlias(node) ? this.#resolve(node) : this.#content(node, name);
     // The lines of an alias's content were counted at its anchor.
@@ -88,13 +101,15 @@ class Conversion {
     if (node.tag !== undefined && !JSON_TAGS.test(node.tag)) this.#refuseTag(node, node.tag);
     if (isMap(node)) {
       const members = this.#members(node);
-      anchor.value = { json: `{${[...members.values()].join()}}`, members };
+      const isEmpty = members.size === 0 && node.items.length > 0;
+      anchor.value = { json: `{${[...members.values()].join()}}`, members, isEmpty };
     } else if (isSeq(node)) {
       const items = node.items.map((item) => this.node(item));
       anchor.value = { json: `[${items.map(({ json }) => json).join()}]`, items };
     } else {
       this.#yaml.requireSpaces(node, name);
-      anchor.value = { json: this.#scalar(node) };
+      const isEmpty = node.value === null && node.source === '' && node.tag === undefined;
+      anchor.value = { json: this.#scalar(node), isEmpty };
     }
     return anchor.value;
   }
@@ -121,6 +136,7 @@ class Conversion {
   /** A mapping's own members win over merged ones, and those of an earlier merge over later ones. */
   #members({ items }: YAMLMap.Parsed): ReadonlyMap<string, string> {
     const members = new Map<string, string>();
+    const names = new Set<string>();
     const merged: ReadonlyMap<string, string>[] = [];
     for (const { key, value } of items) {
       const { source: name, type, range, anchor } = key as Scalar.Parsed;
@@ -131,10 +147,15 @@ class Conversion {
         merged.push(...this.#mergedMappings(value, range[0]));
         continue;
       }
-      if (members.has(name))
+      if (names.has(name))
         this.#yaml.refuse(range[0], `${quoted(name)} is given twice: remove one of them`);
+      names.add(name);
+      const line = this.#line;
       const label = `${this.#lineBreaksUpTo(range[0])}${JSON.stringify(name)}:`;
-      members.set(name, label + this.node(value, key as Scalar.Parsed).json);
+      const { json, isEmpty } = this.node(value, key as Scalar.Parsed);
+      // The lines of a member that is left out go to whatever follows.
+      if (isEmpty) this.#line = line;
+      else members.set(name, label + json);
     }
     for (const mapping of merged) {
       for (const [name, json] of mapping) if (!members.has(name)) members.set(name, oneLine(json));
@@ -164,9 +185,11 @@ class Conversion {
       this.#yaml.refuse(range[0], `${quoted(source)} does not fit its tag: remove the tag`);
     const isInteger = typeof value === 'bigint';
     if (!isFloat && !isInteger && typeof value !== 'number') return JSON.stringify(value);
-    const json = toJsonNumber(source);
-    if (json !== undefined) return json;
-    if (isInteger && !LEADING_ZERO.test(source)) return String(value);
+    if (!isInteger || !TEXT_LIKE_INTEGER.test(source)) {
+      const json = toJsonNumber(source);
+      if (json !== undefined) return json;
+      if (isInteger && !LEADING_ZERO.test(source)) return String(value);
+    }
     return this.#yaml.refuse(
       range[0],
       `JSON cannot hold ${quoted(source)} as it is written: put it in quotes, or write a decimal number`,

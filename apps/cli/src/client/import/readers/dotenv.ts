@@ -55,7 +55,7 @@ function* statementsOf(file: string, firstLine: number): Generator<Statement, vo
       let quoting: Statement['quoting'] = 'none';
       if (quote !== undefined && parseOne(text) !== undefined) {
         let at = file.indexOf(quote, start + before.length);
-        while (file[at - 1] === '\\') at = file.indexOf(quote, at + 1);
+        while (isEscaped(file, at)) at = file.indexOf(quote, at + 1);
         if (at !== -1 && BLANK_OR_COMMENT.test(file.slice(at + 1, lineEnd(at)))) {
           text = file.slice(start, lineEnd(at));
           quoting = 'closed';
@@ -66,6 +66,12 @@ function* statementsOf(file: string, firstLine: number): Generator<Statement, vo
     }
     start += text.length + 1;
   }
+}
+
+function isEscaped(text: string, at: number): boolean {
+  let backslashes = 0;
+  while (text[at - 1 - backslashes] === '\\') backslashes++;
+  return backslashes % 2 === 1;
 }
 
 /** If the statement is the file's first, the error allows for the file being in another format. */

@@ -75,7 +75,8 @@ function dataRecords(
       if (field === 'binaryData' ? records.has(key) : names.has(key))
         throw new Unreadable(place, `${quoted(key)} is given twice: remove one of them`);
       names.add(key);
-      records.set(key, recordOf([key, source], encoding, place));
+      // As in any YAML file, an empty member sets nothing.
+      if (source !== 'null') records.set(key, recordOf([key, source], encoding, place));
     }
   }
   return [...records.values()];
