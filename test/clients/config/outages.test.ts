@@ -7,6 +7,7 @@ import { z } from 'zod';
 import { NodeProcess } from '../../support/node-process.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { collectReports } from './reports.ts';
+import { SilentSocket } from './silent-socket.ts';
 
 const directory = directoryForEachTest();
 const schema = z.object({ host: z.string(), port: z.number() });
@@ -42,8 +43,13 @@ test('a program starts from the cache while the store is down, and catches up', 
 
   await node.kill();
   await start('another store');
-  await expect(kv.config(PREFIXES, { schema, cacheFile })).rejects.toThrow(
-    /written for the store \w+, and the gateway serves/,
+  await using unanswered = new KvClient(node.rest, { WebSocket: SilentSocket });
+  // The gateway has only the time of the start to name its store.
+  await eventually('the file is known to be that of another store', () =>
+    unanswered.config(PREFIXES, { schema, cacheFile, timeout: '200ms', onError }).then(
+      (stale) => stale.close().then(() => false),
+      ({ message }: Error) => /written for the store \w+, and the gateway serves/.test(message),
+    ),
   );
 });
 

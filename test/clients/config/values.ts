@@ -26,8 +26,22 @@ export function testValues({ connect }: Clients): void {
   ])('%s', async (_, stored, expected) => {
     const kv = connect();
     await write(kv, { unrelated: 1, ...stored });
-    const config = await kv.config(['a', 'b/']);
+    const config = await kv.config(['a', 'b/'], { allowEmpty: true });
     expect([config.value, config.isStale]).toEqual([expected, false]);
+  });
+
+  test('a state without any key is invalid, whatever defaults the schema has', async () => {
+    const kv = connect();
+    const schema = z.object({ host: z.string().default('localhost') });
+    await kv.put('a/folder/', '');
+    await expect(kv.config('a', { schema })).rejects.toThrow(/no keys below "a\/".*allowEmpty/);
+
+    await kv.put('a/host', 'db-1');
+    const { messages, onError } = collectReports();
+    const config = await kv.config(['a', 'overrides'], { schema, onError });
+    await kv.delete('a/host');
+    await eventually('the error is reported', () => messages.length > 0);
+    expect([config.value, config.isStale]).toEqual([{ host: 'db-1' }, true]);
   });
 
   test('parse builds the value from the entries, and its error makes the state invalid', async () => {
@@ -126,8 +140,8 @@ export function testValues({ connect }: Clients): void {
       new AbortController(),
       collectReports(),
     ];
-    const aborted = await kv.config('a/', { signal: aborting.signal, onError });
-    const closed = await kv.config('a/', { onError });
+    const aborted = await kv.config('a/', { signal: aborting.signal, onError, allowEmpty: true });
+    const closed = await kv.config('a/', { onError, allowEmpty: true });
     aborting.abort(new Error('enough'));
     await kv.put('a/x', 1);
     await eventually('the open one follows', () => closed.value['x'] === 1);

@@ -25,11 +25,17 @@ export function testEnvWatch({ kv, kvstore, started }: Session): void {
     await kv.atomic().set('base/a', 'overridden').set('base/b', 1).commit();
     await kv.put('shop/bad', Uint8Array.of(0));
     await reported('shop/bad is binary');
-    await kv.atomic().delete('shop/bad').set('shop/path', '/nowhere').commit();
-    await reported('which the key shop/path has replaced');
-    await kv.deleteRange({ prefix: 'shop/' });
-    await reported('no keys below "shop/"');
-    await kv.atomic().set('shop/a', 2).delete('base/b').commit();
+    await kv.atomic().delete('shop/bad').set('shop/PATH', '/nowhere').commit();
+    await reported('which the key shop/PATH has replaced');
+    await kv
+      .atomic()
+      .delete('shop/PATH')
+      .delete('shop/a')
+      .delete('base/a')
+      .delete('base/b')
+      .commit();
+    await reported('no keys below "base/" or "shop/"');
+    await kv.atomic().set('shop/a', 2).commit();
     await printed('2 \n');
     child.kill();
     expect([await ended, seen.out]).toEqual([9, '1 1\nreload\n2 \n']);

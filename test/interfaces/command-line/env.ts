@@ -23,7 +23,7 @@ export function testEnv(session: Session): void {
     expect(run('true')).toMatchObject({ code: 1, notices: expect.stringContaining('DB_URL') });
   });
 
-  test('a later prefix wins, and each prefix needs keys', async () => {
+  test('a later prefix wins, and some prefix needs keys', async () => {
     await kv
       .atomic()
       .set('base/a-b', 'base')
@@ -32,16 +32,16 @@ export function testEnv(session: Session): void {
       .commit();
     const run = (words: string) => kvstore(`env ${words} -- printenv A_B C`);
     expect(run('base shop')).toMatchObject({ code: 0, out: 'shop\nbase\n', notices: '' });
-    expect(run('shop base shpo --allow-empty').out).toBe('base\nbase\n');
-    expect(run('base shpo')).toMatchObject({
+    expect(run('shop base overrides').out).toBe('base\nbase\n');
+    expect(run('bsae shpo')).toMatchObject({
       code: 1,
       out: '',
-      notices: expect.stringContaining('no keys below "shpo/"'),
+      notices: expect.stringContaining('no keys below "bsae/" or "shpo/"'),
     });
   });
 
   test('lock and env name the cause', async () => {
-    await Promise.all([kv.put('job', 'data'), kv.put('app/path', '/nowhere')]);
+    await Promise.all([kv.put('job', 'data'), kv.put('app/PATH', '/nowhere')]);
     const waiting = kvstore('lock job --wait 100ms -- true');
     expect(waiting.code).toBe(3);
     expect(waiting.notices).toMatch(
@@ -49,7 +49,7 @@ export function testEnv(session: Session): void {
     );
     const { code, notices } = kvstore('env app -- true');
     expect(code).toBe(127);
-    expect(notices).toMatch(/PATH, which the key app\/path has replaced/);
+    expect(notices).toMatch(/PATH, which the key app\/PATH has replaced/);
   });
 
   test('a prefix that names a folder ends at the folder', async () => {

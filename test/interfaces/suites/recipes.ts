@@ -60,7 +60,7 @@ export function testRecipes(store: Store): void {
   test('configuration follows each change', async () => {
     await kv.put('prod/shared/db', { host: 'db-1', port: 5432 });
     const words = wordsFor('A plain service').map((word) =>
-      word.replace('shop.cache', join(files.path, 'shop.cache')),
+      word.replace('.config-cache', files.path),
     );
     const program = spawn(process.execPath, words, { cwd: root });
     let [told, errors] = ['', ''];

@@ -102,14 +102,9 @@ export class LiveConfig<Value> implements Config<Value> {
     await this.#saving;
   }
 
-  /** Records an error that the start has reported, so that it is not repeated. */
-  markReported(error: unknown): void {
-    this.#reported = messageOf(error);
-  }
-
   #reportOnce(error: unknown): void {
     if (messageOf(error) === this.#reported) return;
-    this.markReported(error);
+    this.#reported = messageOf(error);
     this.#parts.report(error);
   }
 }

@@ -1,9 +1,9 @@
 /** Builds one object from the keys of a configuration. Below its prefix, the key `db/host` is the member `db.host`. */
+import { type Layer, settingsOf } from '../folders/settings.ts';
 import { invalid } from '../model/checks.ts';
 import { Entry } from '../model/entry.ts';
 import { isRecord } from '../model/plain-data.ts';
 import { tryParseJson } from '../model/value.ts';
-import type { Layer } from './state.ts';
 
 type Tree = Record<string, unknown>;
 
@@ -13,11 +13,9 @@ export interface Member {
   readonly entry: Entry;
 }
 
-/** Leaves out the prefix itself and keys that end with a slash, which stand for folders. */
-export function membersOf({ prefix, entries }: Layer): readonly Member[] {
-  return entries
-    .filter(({ key }) => key !== prefix && !key.endsWith('/'))
-    .map((entry) => ({ path: entry.key.slice(prefix.length).split('/'), entry }));
+export function membersOf(layer: Layer): readonly Member[] {
+  const { length } = layer.prefix;
+  return settingsOf(layer).map((entry) => ({ path: entry.key.slice(length).split('/'), entry }));
 }
 
 /**

@@ -1,9 +1,17 @@
 /** The arguments of `kv.config`. */
 import { checkSchema, type StandardSchema } from '../collections/value-schema.ts';
-import { checkFunction, checkName, checkText, invalid, type Rules } from '../model/checks.ts';
+import { folderPrefix } from '../folders/folder-name.ts';
+import type { Layer } from '../folders/settings.ts';
+import {
+  checkBoolean,
+  checkFunction,
+  checkName,
+  checkText,
+  invalid,
+  type Rules,
+} from '../model/checks.ts';
 import { checkTimeout, type Duration } from '../model/duration.ts';
 import { checkSignal } from '../model/options.ts';
-import type { Layer } from './state.ts';
 
 export interface ConfigOptions<Value = unknown> {
   /** A Standard Schema for the whole object. Without one, the object has the values as they are stored. */
@@ -13,7 +21,9 @@ export interface ConfigOptions<Value = unknown> {
    * If it throws, the state is invalid.
    */
   readonly parse?: (layers: readonly Layer[]) => Value | Promise<Value>;
-  /** A file for the last valid state, from which the program starts if the store is down. */
+  /** Accepts a state in which no prefix has keys. Such a state is otherwise invalid. */
+  readonly allowEmpty?: boolean;
+  /** A file for the last valid state, from which the program starts if the store does not answer. */
   readonly cacheFile?: string;
   /** How long the start waits for the store. Defaults to the client's timeout. */
   readonly timeout?: Duration;
@@ -29,16 +39,16 @@ export interface ConfigOptions<Value = unknown> {
 export const CONFIG_RULES: Rules = {
   schema: checkSchema,
   parse: checkFunction,
+  allowEmpty: checkBoolean,
   cacheFile: checkName,
   timeout: checkTimeout,
   signal: checkSignal,
   onError: checkFunction,
 };
 
-/** As in `kvstore env`, a prefix that ends with a letter or digit is a folder: `app` never covers `app2/`. */
 export function prefixesOf(given: string | readonly string[]): readonly string[] {
   const prefixes = Array.isArray(given) ? Array.from<string>(given) : [given as string];
   if (prefixes.length === 0) throw invalid('a configuration needs at least one prefix');
   for (const prefix of prefixes) checkText(prefix, 'a prefix');
-  return prefixes.map((prefix) => (/[\p{L}\p{M}\p{N}]$/u.test(prefix) ? `${prefix}/` : prefix));
+  return prefixes.map(folderPrefix);
 }

@@ -10,6 +10,7 @@
  * them, and would hold those too.
  */
 import type { CallContext } from '../calls/call-context.ts';
+import type { Layer } from '../folders/settings.ts';
 import { LOADING, type ViewSnapshot } from '../live/view/source.ts';
 import type { View } from '../live/view/view.ts';
 import type { Entry } from '../model/entry.ts';
@@ -17,7 +18,7 @@ import { KvError } from '../model/errors.ts';
 import type { ListOptions } from '../model/options.ts';
 import { entriesIn, entriesOf, keysIn, pageOfKeys } from '../queries/entries.ts';
 import { deferred } from '../runtime/deferred.ts';
-import { type ConfigState, haveSameRevisions, type Layer } from './state.ts';
+import { type ConfigState, haveSameRevisions } from './state.ts';
 
 export interface ViewingClient {
   view(prefix: string): View<Entry>;

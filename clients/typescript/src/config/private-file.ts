@@ -15,7 +15,8 @@ interface FileHandle {
 interface Modules {
   readonly 'fs/promises': {
     readFile(path: string, encoding: 'utf8'): Promise<string>;
-    mkdir(path: string, options: { recursive: true; mode: number }): Promise<unknown>;
+    mkdir(path: string, options: { recursive: true; mode: number }): Promise<string | undefined>;
+    writeFile(path: string, text: string): Promise<void>;
     open(path: string, flags: 'wx', mode: number): Promise<FileHandle>;
     rename(from: string, to: string): Promise<void>;
     rm(path: string, options: { force: true }): Promise<void>;
@@ -29,6 +30,8 @@ interface Modules {
 interface Engine {
   readonly process?: { readonly getBuiltinModule?: (name: string) => unknown };
 }
+
+const GIT_IGNORE = '# Written by kvstore: this folder holds data or secrets.\n*\n';
 
 /** The path has a file of somebody else, which must not be replaced. */
 export class ForeignFileError extends Error {}
@@ -63,7 +66,10 @@ export class PrivateFile {
   /** Several processes may write at once, because each write has its own temporary file. */
   async write(content: string): Promise<void> {
     const files = builtin('fs/promises');
-    await files.mkdir(builtin('path').dirname(this.path), { recursive: true, mode: 0o700 });
+    const folder = builtin('path').dirname(this.path);
+    const created = await files.mkdir(folder, { recursive: true, mode: 0o700 });
+    // An existing folder may have files that belong in git.
+    if (created !== undefined) await files.writeFile(`${folder}/.gitignore`, GIT_IGNORE);
     const temporary = `${this.path}.${randomId(8)}.tmp`;
     const file = await files.open(temporary, 'wx', 0o600);
     try {

@@ -1,9 +1,9 @@
 /**
  * Starts a configuration. The first reading of the store decides:
  *
- *   valid                    it starts with that
- *   invalid, or none in time it starts from the cache file, or fails without a usable one
- *   failed                   it fails, whatever the file has: a refused login is not an outage
+ *   valid               it starts with that
+ *   none in time        it starts from the cache file, or fails without a usable one
+ *   invalid, or failed  it fails, because the file may hold what the store has revoked
  */
 import { errorListener } from '../coordination/error-listener.ts';
 import { messageOf } from '../coordination/error-message.ts';
@@ -20,6 +20,7 @@ import { ConfigFeed, type Reading } from './feed.ts';
 import { CONFIG_RULES, type ConfigOptions, prefixesOf } from './options.ts';
 import { PrefixViews, type ViewingClient } from './prefix-views.ts';
 import { ForeignFileError } from './private-file.ts';
+import { withoutExpired } from './state.ts';
 import { type Parser, parserOf, validate, type ValidState } from './validation.ts';
 
 interface Start extends ConfigParts {
@@ -93,8 +94,8 @@ async function begin<Value>(
     fallback.kind === 'valid' && cache?.checkStore({ signal, timeout: `${timeoutMs}ms` });
   const reading = (await inTime)?.value;
   signal.throwIfAborted();
-  if (reading?.kind === 'failed') throw reading.error;
-  if (reading?.kind === 'valid') {
+  if (reading) {
+    if (reading.kind !== 'valid') throw reading.error;
     if (fallback.kind === 'unusable') report(fallback.error);
     const config = new LiveConfig<Value>(reading, start);
     await config.apply(reading);
@@ -103,7 +104,7 @@ async function begin<Value>(
   const error = await otherStore;
   signal.throwIfAborted();
   if (error) fallback = { kind: 'unusable', error };
-  return beginStale(start, fallback, reading?.error ?? timeoutError(start));
+  return beginStale(start, fallback, timeoutError(start));
 }
 
 function beginStale<Value>(start: Start, fallback: Fallback, cause: KvError): LiveConfig<Value> {
@@ -116,16 +117,14 @@ function beginStale<Value>(start: Start, fallback: Fallback, cause: KvError): Li
   report(
     withDetail(cause, `starting with the stale state of revision ${revision} in ${cache.path}`),
   );
-  const config = new LiveConfig<Value>(fallback, start);
-  config.markReported(cause);
-  return config;
+  return new LiveConfig<Value>(fallback, start);
 }
 
 async function readFallback({ cache, parse }: Start): Promise<Fallback> {
   try {
     const state = await cache?.read();
     if (cache === undefined || state === undefined) return { kind: 'missing' };
-    const validation = await validate(state, parse);
+    const validation = await validate(withoutExpired(state, Date.now()), parse);
     if (validation.kind === 'valid') return validation;
     return { kind: 'unusable', error: cache.unusable(validation.error.message, validation.error) };
   } catch (error) {

@@ -1,4 +1,5 @@
 /** The keys of a configuration, as the store has them. */
+import type { Layer } from '../folders/settings.ts';
 import type { Entry } from '../model/entry.ts';
 
 /** All layers show the store at `revision`. */
@@ -8,10 +9,14 @@ export interface ConfigState {
   readonly layers: readonly Layer[];
 }
 
-export interface Layer {
-  readonly prefix: string;
-  /** In key order. */
-  readonly entries: readonly Entry[];
+/** Also leaves out the keys with a lease, because only the store knows whether that has expired. */
+export function withoutExpired({ revision, layers }: ConfigState, nowMs: number): ConfigState {
+  const isLive = ({ lease, expiresAt }: Entry): boolean =>
+    lease === undefined && (expiresAt?.getTime() ?? Infinity) > nowMs;
+  return {
+    revision,
+    layers: layers.map(({ prefix, entries }) => ({ prefix, entries: entries.filter(isLive) })),
+  };
 }
 
 /** Compares entries of one store. They need no values. */

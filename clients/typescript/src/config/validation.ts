@@ -1,6 +1,7 @@
 /** Turns the keys of a configuration into the frozen output of its schema, or into an error that names them. */
 import { type Issue, pathOf, type StandardSchema } from '../collections/value-schema.ts';
 import { messageOf } from '../coordination/error-message.ts';
+import { requireSettings } from '../folders/settings.ts';
 import { invalid } from '../model/checks.ts';
 import { KvError } from '../model/errors.ts';
 import { isRecord } from '../model/plain-data.ts';
@@ -24,7 +25,15 @@ type MemberIndex = readonly ReadonlyMap<string, Member>[];
 /** Returns the value of a state, and throws if the state is invalid. */
 export type Parser = NonNullable<ConfigOptions['parse']>;
 
-export function parserOf({ schema, parse }: ConfigOptions): Parser {
+export function parserOf(options: ConfigOptions): Parser {
+  const parse = valueParserOf(options);
+  return (layers) => {
+    if (!options.allowEmpty) requireSettings(layers, 'the option allowEmpty');
+    return parse(layers);
+  };
+}
+
+function valueParserOf({ schema, parse }: ConfigOptions): Parser {
   if (schema === undefined) return parse ?? ((layers) => merge(layers.map(membersOf), new Set()));
   if (parse === undefined) return (layers) => outputOf(layers.map(membersOf), schema);
   throw invalid('parse cannot be combined with schema: call the schema in parse');

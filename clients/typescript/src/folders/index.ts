@@ -14,3 +14,4 @@ export {
 } from './plan.ts';
 export { planCopy, planRevert } from './sources.ts';
 export { StoreClock } from './store-clock.ts';
+export { type Layer, requireSettings, settingsOf } from './settings.ts';

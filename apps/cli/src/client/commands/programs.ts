@@ -26,12 +26,12 @@ const env: ClientCommand = {
   operations: [],
   summary: 'Starts a program with keys as its environment variables',
   details: [
-    "A PREFIX that ends with a letter or digit is a folder: app means app/. The name of a variable is the part of the key after PREFIX, in capitals; characters other than letters, digits and _ become _. Below app/, the key app/db/url is DB_URL. A JSON string is given without its quotes. All prefixes are read at one revision, and a later one wins. Two keys of one prefix that map to the same name are an error. The key PREFIX itself is left out. Signals are forwarded to the program, and the command exits with the program's exit code.",
+    "A PREFIX that ends with a letter or digit is a folder: app means app/. The name of a variable is the part of the key after PREFIX, in capitals; characters other than letters, digits and _ become _. Below app/, the key app/db/url is DB_URL. A JSON string is given without its quotes. All prefixes are read at one revision, and a later one wins. Two keys of one prefix that map to the same name are an error. The key PREFIX itself, and keys that end with /, are left out. Signals are forwarded to the program, and the command exits with the program's exit code.",
     'With --watch, a change of the variables stops the program and its descendants, and starts it again with the newest variables, at most once a second. An invalid change is reported, and the program keeps running. If the program exits by itself, so does the command.',
   ].join('\n'),
   wordsAllowedEmpty: () => ['PREFIX'],
   options: {
-    'allow-empty': { text: 'start the program even if a PREFIX has no keys' },
+    'allow-empty': { text: 'start the program even if no PREFIX has keys' },
     cache: {
       value: 'FILE',
       text: 'keeps the last valid keys there, and starts from them if the store does not answer within --timeout',

@@ -5,7 +5,7 @@
 import { spawnSync } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import type { Entry } from '@kvstore/client';
+import { type Layer, requireSettings } from '@kvstore/client/folders';
 import { CommandError } from '../../command-error.ts';
 import { ExitCode } from '../exit-codes.ts';
 import { spawnError } from '../programs/run-program.ts';
@@ -13,13 +13,8 @@ import { variableNameOf, type Variables, variablesOf } from './variables.ts';
 
 export interface Requirements {
   readonly program: readonly string[];
-  /** Whether a prefix may have no keys. */
+  /** Whether all prefixes may be without keys. */
   readonly mayBeEmpty: boolean;
-}
-
-interface Layer {
-  readonly prefix: string;
-  readonly entries: readonly Entry[];
 }
 
 /** A later layer wins. Throws `CommandError`. */
@@ -27,16 +22,13 @@ export async function environmentOf(
   layers: readonly Layer[],
   { program, mayBeEmpty }: Requirements,
 ): Promise<Variables> {
-  const merged: Record<string, string> = {};
-  for (const { prefix, entries } of layers) {
-    const variables = await variablesOf(prefix, entries);
-    if (Object.keys(variables).length === 0 && !mayBeEmpty) {
-      throw new CommandError(
-        `there are no keys below ${JSON.stringify(prefix)}. Check the prefix and the namespace, or add --allow-empty`,
-      );
-    }
-    Object.assign(merged, variables);
+  try {
+    if (!mayBeEmpty) requireSettings(layers, '--allow-empty');
+  } catch (error) {
+    throw new CommandError((error as Error).message);
   }
+  const merged: Record<string, string> = {};
+  for (const layer of layers) Object.assign(merged, await variablesOf(layer));
   checkPath(program, merged, layers);
   checkTotalSize(program, merged);
   return merged;

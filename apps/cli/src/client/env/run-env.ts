@@ -73,6 +73,8 @@ async function openConfig(session: Session, request: EnvRequest): Promise<Config
   try {
     const config = await kv.config(prefixes, {
       parse: (layers) => environmentOf(layers, request),
+      // `environmentOf` refuses an empty state, and names the flag.
+      allowEmpty: true,
       ...(cacheFile !== undefined && { cacheFile }),
       onError(error) {
         const holdsBackChanges =

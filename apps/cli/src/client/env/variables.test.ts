@@ -4,13 +4,17 @@ import { variablesOf } from './variables.ts';
 const entry = (key: string, value = key) => new Entry({ key, value });
 
 test('variables are named by what follows the prefix', async () => {
-  const keys = ['app/', 'app/db/url', 'app/log-level', 'app/a.b', 'app//x', 'app/2nd', 'app/é'];
-  expect(
-    await variablesOf(
-      'app/',
-      keys.map((key) => entry(key)),
-    ),
-  ).toEqual({
+  const keys = [
+    'app/',
+    'app/db/',
+    'app/db/url',
+    'app/log-level',
+    'app/a.b',
+    'app//x',
+    'app/2nd',
+    'app/é',
+  ];
+  expect(await variablesOf({ prefix: 'app/', entries: keys.map((key) => entry(key)) })).toEqual({
     DB_URL: 'app/db/url',
     LOG_LEVEL: 'app/log-level',
     A_B: 'app/a.b',
@@ -21,17 +25,21 @@ test('variables are named by what follows the prefix', async () => {
 });
 
 test('two keys with the same variable name, and data that a variable cannot hold, are errors', async () => {
-  await expect(variablesOf('', [entry('a-b'), entry('a/b')])).rejects.toThrow(
+  await expect(variablesOf({ prefix: '', entries: [entry('a-b'), entry('a/b')] })).rejects.toThrow(
     'a-b and a/b would both be the variable A_B',
   );
-  await expect(variablesOf('', [entry('a', 'x\0')])).rejects.toThrow('a is binary');
+  await expect(variablesOf({ prefix: '', entries: [entry('a', 'x\0')] })).rejects.toThrow(
+    'a is binary',
+  );
   const bytes = new Entry({ key: 'a', value: '/w==', encoding: 'base64' });
-  await expect(variablesOf('', [bytes])).rejects.toThrow('a is binary');
+  await expect(variablesOf({ prefix: '', entries: [bytes] })).rejects.toThrow('a is binary');
 });
 
 test('a JSON string gives its text, and any other value is given as it is stored', async () => {
   const variableOf = async (value: string, content_type = 'application/json') =>
-    (await variablesOf('', [new Entry({ key: 'a', value, content_type })]))['A'];
+    (await variablesOf({ prefix: '', entries: [new Entry({ key: 'a', value, content_type })] }))[
+      'A'
+    ];
   expect(await variableOf('\ufeff"a \\"b\\"\\n"\n')).toBe('a "b"\n');
   expect(await variableOf('"a"', 'application/ld+json; charset=utf-8')).toBe('a');
   expect(await variableOf('"a"', 'text/plain')).toBe('"a"');
@@ -42,5 +50,14 @@ test('a JSON string gives its text, and any other value is given as it is stored
 });
 
 test('a key that gives no name is refused', async () => {
-  await expect(variablesOf('app/', [entry('app/-')])).rejects.toThrow('app/- gives no name');
+  await expect(variablesOf({ prefix: 'app/', entries: [entry('app/-')] })).rejects.toThrow(
+    'app/- gives no name',
+  );
+});
+
+test('only a key in capitals replaces a variable of the system', async () => {
+  const variables = (key: string) => variablesOf({ prefix: 'app/', entries: [entry(key)] });
+  await expect(variables('app/path')).rejects.toThrow('If that is meant, name it app/PATH');
+  await expect(variables('app/Home')).rejects.toThrow('would replace HOME');
+  expect(await variables('app/PATH')).toEqual({ PATH: 'app/PATH' });
 });

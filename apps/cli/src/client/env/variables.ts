@@ -1,5 +1,5 @@
 /** Turns the keys of one prefix into environment variables, or refuses them with the key and the cause. */
-import type { Entry } from '@kvstore/client';
+import { type Layer, settingsOf } from '@kvstore/client/folders';
 import { isLinux } from '@kvstore/system';
 import { CommandError } from '../../command-error.ts';
 import { variableValueOf } from '../programs/program-values.ts';
@@ -9,12 +9,20 @@ export type Variables = Readonly<Record<string, string>>;
 /** The Linux limit for `NAME=value`, including the terminating NUL. */
 const VARIABLE_BYTES_MAX = isLinux() ? 131_072 : Infinity;
 
-export async function variablesOf(prefix: string, entries: readonly Entry[]): Promise<Variables> {
+/** Ordinary words for a setting, whose variables decide how any program runs. */
+const SYSTEM_VARIABLES: ReadonlySet<string> = new Set(['PATH', 'HOME', 'SHELL', 'PWD', 'IFS']);
+
+export async function variablesOf(layer: Layer): Promise<Variables> {
   const keyByVariable = new Map<string, string>();
   const variables: Record<string, string> = {};
-  for (const entry of entries) {
-    const name = variableNameOf(entry.key.slice(prefix.length));
-    if (entry.key === prefix) continue;
+  for (const entry of settingsOf(layer)) {
+    const suffix = entry.key.slice(layer.prefix.length);
+    const name = variableNameOf(suffix);
+    if (SYSTEM_VARIABLES.has(name) && suffix !== name) {
+      throw new CommandError(
+        `${entry.key} would replace ${name} of the system: rename the key. If that is meant, name it ${layer.prefix}${name}`,
+      );
+    }
     if (name === '')
       throw new CommandError(`${entry.key} gives no name for a variable: rename or delete the key`);
     const otherKey = keyByVariable.get(name);
