@@ -23,19 +23,24 @@ export function testFolders({ kv, kvstore, file, started }: Session): void {
       'a.json': '\ufeff{"key": "k", "value": 9007199254740993}\r\n',
       'eu/b.yml': 'db: { port: 1 }',
       'c.toml': '[db]\nport = 2',
-      'd.properties': 'db.port=3',
-      'e/.env': 'PORT=4',
+      'd.properties': 'db.port=3\nlog=on\nlog.level=info',
+      'e/.env': 'PORT=4\nDIR="#a\\\\"',
       'list.yaml': '- 5',
-      'map.yaml': 'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: m }\ndata: { level: info }',
+      'map.yaml':
+        'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: m }\ndata: { level: info, empty: }',
       '.git/config': 'not read',
+      'README.md': 'not read',
+      'e/.env.example': 'not read',
+      'list.yaml~': 'not read',
+      'Thumbs.db': 'not read',
     });
     expect(kvstore('apply config --prefix app').code).toBe(0);
     expect(await stored()).toEqual({
       a: { key: 'k', value: 9007199254740993n },
       'eu/b': { db: { port: 1 } },
       c: { db: { port: 2 } },
-      d: { 'db.port': '3' },
-      e: { PORT: '4' },
+      d: { db: { port: '3' }, log: 'on', 'log.level': 'info' },
+      e: { PORT: '4', DIR: '#a\\\\' },
       list: [5],
       map: { level: 'info' },
     });
@@ -45,8 +50,11 @@ export function testFolders({ kv, kvstore, file, started }: Session): void {
       'a/value': 9007199254740993n,
       'eu/b/db/port': 1,
       'c/db/port': 2,
-      'd/db.port': '3',
+      'd/db/port': '3',
+      'd/log': 'on',
+      'd/log.level': 'info',
       'e/PORT': '4',
+      'e/DIR': '#a\\\\',
       list: [5],
       'map/level': 'info',
     });
@@ -75,9 +83,12 @@ export function testFolders({ kv, kvstore, file, started }: Session): void {
 `;
     expect(kvstore('apply config --prefix app --prune --check')).toMatchObject({
       code: 3,
-      out: difference,
+      out: '~ app/doc\n+ app/new\n- app/old\\n\n',
     });
-    expect(kvstore('apply config --prefix app --prune --message Why').out).toBe(
+    expect(kvstore('apply config --prefix app --check -o json').out).toBe(
+      '{"change":"update","key":"app/doc"}\n{"change":"create","key":"app/new"}\n',
+    );
+    expect(kvstore('apply config --prefix app --prune --values -m Why').out).toBe(
       `${difference}revision ${revision + 1}: 1 created, 1 updated, 1 deleted\n`,
     );
     expect(await kv.get('app/doc')).toMatchObject({ tags: { team: 'a' } });
@@ -112,6 +123,20 @@ export function testFolders({ kv, kvstore, file, started }: Session): void {
     expect(kvstore('apply config --prefix app --prune').notices).toContain('add --flatten');
     expect(kvstore('apply config --prefix app --prune --no-flatten').code).toBe(0);
     expect(await stored()).toEqual({ gw: written });
+  });
+
+  test.each([
+    ['app/s', '--flatten'],
+    ['app/s/db', '--flatten'],
+    ['app/s/db.host', '--flatten'],
+    ['app/s/db/host', '--no-flatten'],
+  ])('apply does not leave %s beside the form of %s', async (key, form) => {
+    await kv.put(key, 'old');
+    folderOf({ 's.properties': 'db.host=new' });
+    expect(kvstore(`apply config --prefix app ${form}`)).toMatchObject({
+      code: 2,
+      notices: expect.stringContaining(`add --prune, or delete ${key}`),
+    });
   });
 
   test('without a reader of its output, apply still writes, and --check still fails', async () => {
@@ -152,7 +177,7 @@ export function testFolders({ kv, kvstore, file, started }: Session): void {
 
   test.each<[Record<string, string>, RegExp]>([
     [{ '.gitkeep': '' }, /config has no keys/],
-    [{ 'a.json': '1', 'README.md': '' }, /README.md is not a file that ends in/],
+    [{ 'a.json': '1', 'b.ymal': '' }, /b.ymal is not a file that ends in/],
     [{ 'a.json': '1', 'a.yaml': '2' }, /a.json and config\/a.yaml both give the key "app\/a"/],
     [{ 'a.json': '' }, /a.json: invalid JSON: line 1/],
     [{ 'a.yaml': 'a: 1\n---\na: 2' }, /a.yaml: line \d.*a file of its own/],

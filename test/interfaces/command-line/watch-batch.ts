@@ -24,6 +24,13 @@ export function testWatchBatch({ kv, kvstore, file, started }: Session): void {
     });
   });
 
+  test('a run that fails is repeated without a new revision', async () => {
+    await kv.put('app/a', 1);
+    const failsOnce = 'cat; [ -e failed ] || { touch failed; exit 1; }';
+    const words = 'watch app --batch --count 2 -- sh -c'.split(' ');
+    expect(kvstore([...words, failsOnce])).toMatchObject({ code: 0, out: '{"a":1}\n{"a":1}\n' });
+  });
+
   test('a program does not run for a prefix without keys', () => {
     expect(kvstore('watch typo/ --batch -- echo ran')).toMatchObject({ code: 3, out: '' });
   });

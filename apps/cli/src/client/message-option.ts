@@ -4,7 +4,11 @@ import { type Arguments, type Options, UsageError } from '@kvstore/config';
 const BYTES_MAX = 1_024;
 
 export const MESSAGE_OPTION: Options = {
-  message: { value: 'TEXT', text: 'the reason for the write, which history shows; up to 1 KiB' },
+  message: {
+    value: 'TEXT',
+    short: 'm',
+    text: 'the reason for the write, which history shows; up to 1 KiB',
+  },
 };
 
 /** As an option of the client's writes, or as a field of a request. */

@@ -136,7 +136,7 @@ test.each(commands)('%s refuses empty, repeated and unknown arguments', async (n
  * cover them.
  */
 const LATER =
-  /^(watch|lock|import|member can-stop) --|--(progress|no-wait)$|^del --strict$|^history --(patch|limit)$|^revert --(check|dry-run|message|allow-\w+)$|^env --(allow-empty|cache|watch|grace)$|^backup list --ranges$|^mirror \w+ --(wait|from)$|^index watch --(current|from-revision|time|latest|count|limit|reverse)$/;
+  /^(watch|lock|import|member can-stop) --|--(progress|no-wait)$|^del --strict$|^history --(patch|limit)$|^revert --(values|check|dry-run|message|allow-\w+)$|^env --(allow-empty|cache|watch|grace)$|^backup list --ranges$|^mirror \w+ --(wait|from)$|^index watch --(current|from-revision|time|latest|count|limit|reverse)$/;
 /** Combinations in which the first option implies the second. */
 const IMPLIED = /^(put|del) --if-revision 7 --if-exists$/;
 

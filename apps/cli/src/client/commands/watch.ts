@@ -18,6 +18,7 @@ import { startTimeOption } from '../read-point.ts';
 import { CONSISTENCY_OPTION, type Session } from '../session.ts';
 import { latestPerKey } from '../watch/latest-per-key.ts';
 import { type PrefixState, prefixStates } from '../watch/prefix-states.ts';
+import { repeatingFailed } from '../watch/repeats.ts';
 import { valueForTable } from './keys.ts';
 import { runProgram } from './programs.ts';
 
@@ -42,7 +43,7 @@ export const watch: ClientCommand = {
   details: [
     'Changes are delivered once and in order, even after a lost connection or an outage of the store.',
     'The program runs once for each change, one after the other. It reads the value from its standard input, and has the variables KVSTORE_KEY, KVSTORE_TYPE (put, delete or expire), KVSTORE_REVISION, and KVSTORE_VALUE when the value is text of at most 64 KiB. A JSON string is given without its quotes. If the program falls behind, changes are queued and none is skipped. With --latest, only the newest queued change of each key is delivered.',
-    'With --batch, the program runs once at the start and once for each revision, so it never sees half of a transaction. It reads all keys as one JSON object, whose names are the keys without PREFIX, and has KVSTORE_REVISION. A PREFIX that ends with a letter or digit is then a folder: app means app/. Without a program, each object is printed as a line.',
+    'With --batch, the program runs once at the start and once for each revision, so it never sees half of a transaction. It reads all keys as one JSON object, whose names are the keys without PREFIX, and has KVSTORE_REVISION. A PREFIX that ends with a letter or digit is then a folder: app means app/. A run that fails is repeated, with pauses of up to a minute, until there is a newer revision. Without a program, each object is printed as a line.',
   ].join('\n'),
   options: {
     key: { text: 'treats PREFIX as an exact key', excludes: ['limit', 'reverse'] },
@@ -124,9 +125,11 @@ async function watchBatches(
   // This request makes the command fail early if no server is running.
   await kv.call('List', { prefix, limit: 1, keys_only: true });
   using _signals = program.length > 0 ? exitOnSignals() : undefined;
-  const states = prefixStates(kv.watch({ prefix }, options), prefix, given.has('latest'));
-  let isFirst = true;
-  for await (const state of states) {
+  await using watch = kv.watch({ prefix }, options);
+  const states = prefixStates(watch, prefix, given.has('latest'));
+  let [isFirst, hasFailed] = [true, false];
+  for await (const state of repeatingFailed(states, () => hasFailed)) {
+    hasFailed = false;
     // A program that renders a file would empty it.
     if (state.json === '{}' && program.length > 0 && !given.has('allow-empty')) {
       const cause = `no key begins with ${prefix}, so the program is not run: check the prefix, or add --allow-empty`;
@@ -139,6 +142,7 @@ async function watchBatches(
     if (program.length === 0) await output.write(`${escapeControls(state.json)}\n`);
     else {
       const { exitCode, wasAskedToExit } = await runProgramForState(state, program);
+      hasFailed = exitCode !== 0;
       if (remaining === 0) process.exitCode = exitCode;
       if (wasAskedToExit) break;
     }

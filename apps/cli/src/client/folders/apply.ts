@@ -1,17 +1,11 @@
 /** `kvstore apply`: makes a prefix match a folder of files, or another prefix. */
 import type { Entry, KvClient } from '@kvstore/client';
-import {
-  type Content,
-  type FolderPlan,
-  planCopy,
-  planFolder,
-  type PlanOptions,
-  type WantedKey,
-} from '@kvstore/client/folders';
+import { type Content, type FolderPlan, planCopy, planFolder } from '@kvstore/client/folders';
 import { type Arguments, UsageError } from '@kvstore/config';
 import type { ClientCommand } from '../client-command.ts';
 import { choiceOf } from '../csv/options.ts';
 import { readConfigFolder } from './config-folder.ts';
+import { OtherForms } from './other-forms.ts';
 import { namedFolder, PLAN_OPTIONS, runPlan } from './run-plan.ts';
 import { inStoredForm } from './validation.ts';
 
@@ -22,8 +16,8 @@ export const apply: ClientCommand = {
   operations: [],
   summary: 'Makes a prefix match a folder of files, in one revision',
   details: [
-    "A file's key is its path without the extension, and its value is JSON. The command reads .json, .yaml, .toml, .properties and .env files, skips hidden ones, and refuses any other.",
-    'It prints the difference, and writes only that. It writes nothing if a value breaks a schema, or if somebody writes below the prefix meanwhile. --prune leaves keys with a lease alone.',
+    "A file's key is its path without the extension, and its value is JSON. The command reads .json, .yaml, .toml, .properties and .env files, skips hidden ones, documentation, samples and backups, and refuses any other.",
+    'It prints the difference, with values only on a terminal or with --values, and writes only that. It writes nothing if a value breaks a schema, or if somebody writes below the prefix meanwhile. --prune leaves keys with a lease alone.',
   ].join('\n'),
   options: {
     prefix: { value: 'PREFIX', text: 'the prefix to change, such as prod/; required' },
@@ -70,37 +64,16 @@ async function planOf(kv: KvClient, given: Arguments): Promise<FolderPlan> {
       flattens: given.has('flatten'),
       envHash,
     });
+    const forms = new OtherForms(wanted);
+    const onExtra = (key: string) => forms.addExtra(key);
+    const plan = await planFolder(kv, { prefix }, wanted, { ...options, onExtra });
     const namesItsForm = given.has('flatten') || given.has('no-flatten');
-    return planFolder(kv, { prefix }, wanted, {
-      ...options,
-      ...(!namesItsForm && refusingFlattened(wanted)),
-    });
+    forms.check(plan, { prunes: options.prunes, namesItsForm });
+    return plan;
   }
 
   const source = namedFolder(from as string);
   if (source.startsWith(prefix) || prefix.startsWith(source))
     throw new UsageError(`${source} and ${prefix} overlap: choose two separate prefixes`);
   return planCopy(kv, source, prefix, options);
-}
-
-/**
- * A forgotten `--flatten` would replace all keys of a file by one, which programs do not read. It
- * shows in a new key that has stored keys below it. Those come after it in the plan.
- */
-function refusingFlattened(wanted: readonly WantedKey[]): Pick<PlanOptions, 'adapt' | 'onExtra'> {
-  const newKeys = new Set(wanted.map(({ key }) => key));
-  return {
-    adapt(content, stored) {
-      newKeys.delete(stored.key);
-      return adapt(content, stored);
-    },
-    onExtra(key) {
-      for (let end = key.indexOf('/'); end !== -1; end = key.indexOf('/', end + 1)) {
-        if (!newKeys.has(key.slice(0, end))) continue;
-        throw new UsageError(
-          `${key.slice(0, end)} would be one value, but is stored as keys such as ${key}: add --flatten, or --no-flatten to change its form`,
-        );
-      }
-    },
-  };
 }

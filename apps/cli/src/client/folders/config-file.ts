@@ -1,15 +1,15 @@
 /** The keys of one file of a folder, by the readers of `import`. */
 import { readFileSync } from 'node:fs';
 import { Limits } from '@kvstore/contract';
-import { DecodeError, decodeText } from '@kvstore/std';
+import { DecodeError, decodeText, JSON_TYPE } from '@kvstore/std';
 import { CommandError } from '../../command-error.ts';
 import { ImportFile } from '../import/formats.ts';
-import { type Imported, TEXT_TYPE, Unreadable } from '../import/imported.ts';
+import { type Imported, Unreadable } from '../import/imported.ts';
 import { openKeyFile } from '../import/key-file.ts';
 import { minifyJson } from '../json-text.ts';
-import { quoted } from '../quoted.ts';
 import { validatedJson } from '../values.ts';
 import { flatten } from './flatten.ts';
+import { nestDottedNames, objectOf } from './nesting.ts';
 
 export const FORMAT_BY_EXTENSION = new Map<string, ConfigFormat>([
   ['.json', 'json'],
@@ -33,8 +33,6 @@ export interface FileOptions {
   readonly warn: (message: string) => void;
 }
 
-const JSON_TYPE = 'application/json';
-
 /** A key is relative to the file, so the value of a whole file has the empty one. Throws `CommandError`. */
 export async function readConfigFile(file: ConfigFile, options: FileOptions): Promise<Imported[]> {
   const { path, format } = file;
@@ -51,7 +49,8 @@ export async function readConfigFile(file: ConfigFile, options: FileOptions): Pr
   } else {
     records = (await openKeyFile(path, { format, envHash, warn })).records();
   }
-  const members = await Array.fromAsync(records);
+  const read = await Array.fromAsync(records);
+  const members = format === 'properties' ? nestDottedNames(read) : read;
   return flattens ? flatten(members) : [document(objectOf(members))];
 }
 
@@ -78,14 +77,4 @@ async function* inOneChunk(text: string): AsyncGenerator<Uint8Array> {
 
 function document(value: Uint8Array): Imported {
   return { place: 'line 1', key: '', value, contentType: JSON_TYPE };
-}
-
-function objectOf(members: readonly Imported[]): Uint8Array {
-  const sources = members.map(({ place, key, value, contentType }) => {
-    const text = Buffer.from(value).toString();
-    if (contentType === JSON_TYPE) return `${JSON.stringify(key)}:${text}`;
-    if (contentType === TEXT_TYPE) return `${JSON.stringify(key)}:${JSON.stringify(text)}`;
-    throw new Unreadable(place, `${quoted(key)} is binary, which JSON cannot hold: add --flatten`);
-  });
-  return Buffer.from(`{${sources.join(',')}}`);
 }

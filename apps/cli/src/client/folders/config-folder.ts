@@ -1,9 +1,10 @@
-/** The keys that a folder of files describes. Nothing in it is passed over but hidden files. */
+/** The keys that a folder of files describes. A file that may hold settings is never passed over. */
 import { readdirSync, type Stats, statSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import type { WantedKey } from '@kvstore/client/folders';
 import { UsageError } from '@kvstore/config';
 import { Limits } from '@kvstore/contract';
+import { BYTES_TYPE } from '@kvstore/std';
 import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';
 import { ExitCode } from '../exit-codes.ts';
@@ -17,6 +18,15 @@ import {
 } from './config-file.ts';
 
 const KEYS_MAX = 1_000_000;
+
+const HIDDEN_NAME = /^\.(?!env(\.|$))/;
+/** Files that lie beside configuration, and are none: documentation, samples, and what editors and Windows leave. */
+const SKIPPED_NAMES = [
+  /^(readme|licen[cs]e|codeowners)(\.(txt|rst|adoc))?$|\.md$/i,
+  /\.(example|sample|template|dist)$/i,
+  /~$|^#.*#$|\.(bak|orig|swp)$/i,
+  /^(thumbs\.db|desktop\.ini)$/i,
+];
 
 type FolderOptions = Omit<FileOptions, 'warn'>;
 
@@ -37,7 +47,7 @@ export async function readConfigFolder(
   const wanted: WantedKey[] = [];
   for (const file of filesIn(folder, [], new Set())) {
     for (const record of await recordsOf(file, options)) {
-      const { value: bytes, contentType = 'application/octet-stream' } = record;
+      const { value: bytes, contentType = BYTES_TYPE } = record;
       const key = keyOf(prefix, file, record);
       const other = pathByKey.get(key);
       if (other !== undefined)
@@ -84,13 +94,14 @@ function* filesIn(
   const id = `${dev}:${ino}`;
   if (ancestors.has(id)) throw refusal(`${folder} links to a folder above it: remove the link`);
   for (const name of orRefusal(folder, () => readdirSync(folder)).toSorted()) {
-    if (name.startsWith('.') && !/^\.env(\.|$)/.test(name)) continue;
+    if (HIDDEN_NAME.test(name)) continue;
     const path = join(folder, name);
     const stats = statOf(path);
     if (stats.isDirectory()) {
       yield* filesIn(path, [...parents, name], new Set(ancestors).add(id));
       continue;
     }
+    if (SKIPPED_NAMES.some((pattern) => pattern.test(name))) continue;
     const extension = name === '.env' ? name : extname(name);
     const format = FORMAT_BY_EXTENSION.get(extension.toLowerCase());
     if (format === undefined || !stats.isFile()) {

@@ -1,6 +1,8 @@
 /** Shows how keys change: short values on the key's line, and others as a diff below it. */
 import { isUtf8 } from 'node:buffer';
 import type { Content } from '@kvstore/client/folders';
+import { differingAttributes, type Attribute } from '@kvstore/client/states';
+import { kindOfType } from '@kvstore/std';
 import { escapeControls } from '../../terminal.ts';
 import type { Row } from '../output.ts';
 
@@ -15,9 +17,25 @@ const DIFF_MS_MAX = 1_000;
 const CONTEXT_LINES = 2;
 const INDENT = '    ';
 
-export function changeRow({ key, before, after }: ShownChange): Row {
+/** The sides say only whether the key exists. */
+type ChangedKey = { readonly key: string; readonly before: unknown; readonly after: unknown };
+
+export function keyRow({ key, before, after }: ChangedKey): Row {
   const change = before === undefined ? 'create' : after === undefined ? 'delete' : 'update';
-  return { change, key, before: before && contentRow(before), after: after && contentRow(after) };
+  return { change, key };
+}
+
+export function keyLine({ key, before, after }: ChangedKey): string {
+  return `${before === undefined ? '+' : after === undefined ? '-' : '~'} ${escapeControls(key)}`;
+}
+
+export function changeRow(change: ShownChange): Row {
+  const { before, after } = change;
+  return {
+    ...keyRow(change),
+    before: before && contentRow(before),
+    after: after && contentRow(after),
+  };
 }
 
 function contentRow({ bytes, contentType, contentEncoding, tags = {}, expiresAt }: Content): Row {
@@ -37,8 +55,9 @@ export async function changeLines(change: ShownChange): Promise<string[]> {
   return (await unescapedLines(change)).map((line) => escapeControls(line));
 }
 
-async function unescapedLines({ key, before, after }: ShownChange): Promise<string[]> {
-  const head = `${before === undefined ? '+' : after === undefined ? '-' : '~'} ${key}`;
+async function unescapedLines(change: ShownChange): Promise<string[]> {
+  const { before, after } = change;
+  const head = keyLine(change);
   const notes = before && after ? attributeChanges(before, after) : [];
   const suffix = notes.length > 0 ? `  (${notes.join(', ')})` : '';
   const sides = [before, after].filter((side) => side !== undefined);
@@ -50,22 +69,21 @@ async function unescapedLines({ key, before, after }: ShownChange): Promise<stri
   return [head + (isReformatted ? '  (formatting)' : suffix), ...lines.map((it) => INDENT + it)];
 }
 
+const ATTRIBUTE_TEXTS: Readonly<Record<Attribute, (content: Content) => string>> = {
+  value: inlineOf,
+  type: ({ contentType }) => contentType,
+  compression: ({ contentEncoding }) => contentEncoding ?? 'none',
+  tags: ({ tags }) => JSON.stringify(tags ?? {}),
+  expiry: ({ expiresAt }) => expiresAt?.toISOString() ?? 'none',
+  lease: ({ lease }) => String(lease ?? 'none'),
+};
+
 function attributeChanges(before: Content, after: Content): string[] {
-  const attributesOf = ({
-    contentType,
-    contentEncoding,
-    tags = before.tags,
-    expiresAt,
-  }: Content) => ({
-    type: contentType,
-    compression: contentEncoding ?? 'none',
-    tags: JSON.stringify(tags ?? {}),
-    expiry: expiresAt?.toISOString() ?? 'none',
+  // The value has its own lines.
+  return differingAttributes(before, after, true).map((name) => {
+    const textOf = ATTRIBUTE_TEXTS[name];
+    return `${name} ${textOf(before)} -> ${textOf(after)}`;
   });
-  const now: Readonly<Record<string, string>> = attributesOf(after);
-  return Object.entries(attributesOf(before))
-    .filter(([name, value]) => value !== now[name])
-    .map(([name, value]) => `${name} ${value} -> ${now[name]}`);
 }
 
 function isText({ bytes, contentEncoding }: Content): boolean {
@@ -73,7 +91,7 @@ function isText({ bytes, contentEncoding }: Content): boolean {
 }
 
 function isJson({ contentType }: Content): boolean {
-  return /[/+]json\s*(;|$)/i.test(contentType);
+  return kindOfType(contentType) === 'json';
 }
 
 /** Text has quotes, which tell `"80"` from `80`. */

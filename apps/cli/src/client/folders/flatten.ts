@@ -4,6 +4,7 @@
  * Invariant: `kv.config` builds the file's object from these keys again. It splits a key at each `/`,
  * so an object with a name that has one, or is empty, stays one value.
  */
+import { JSON_TYPE } from '@kvstore/std';
 import { type Imported, textRecord, Unreadable } from '../import/imported.ts';
 import { membersOf } from '../json-text.ts';
 import { quoted } from '../quoted.ts';
@@ -21,7 +22,7 @@ export function flatten(members: readonly Imported[]): Imported[] {
       const cause = `the name ${quoted(key)} cannot be a part of a key: move it into a nested object, or leave out --flatten`;
       throw new Unreadable(place, cause);
     }
-    const isObject = contentType === 'application/json' && value[0] === OPENING_BRACE;
+    const isObject = contentType === JSON_TYPE && value[0] === OPENING_BRACE;
     if (isObject) addValues(values, place, key, Buffer.from(value).toString(), 1);
     else values.push(member);
   }
@@ -40,7 +41,7 @@ function addValues(
     values.push(
       json.startsWith('"')
         ? textRecord(place, key, JSON.parse(json) as string)
-        : { place, key, value: Buffer.from(json), contentType: 'application/json' },
+        : { place, key, value: Buffer.from(json), contentType: JSON_TYPE },
     );
     return;
   }

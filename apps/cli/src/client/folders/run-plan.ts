@@ -1,5 +1,11 @@
 /** What `apply` and `revert` do with a plan: validate it, print it, and commit it. */
-import { commitPlan, type FolderPlan, loadContent, type Risk } from '@kvstore/client/folders';
+import {
+  commitPlan,
+  type FolderChange,
+  type FolderPlan,
+  loadContent,
+  type Risk,
+} from '@kvstore/client/folders';
 import { type Arguments, type Options, UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';
@@ -8,13 +14,14 @@ import { MESSAGE_OPTION, messageOf } from '../message-option.ts';
 import type { Output } from '../output.ts';
 import { folderOf } from '../programs/folder.ts';
 import type { Session } from '../session.ts';
-import { changeLines, changeRow } from './difference.ts';
+import { changeLines, changeRow, keyLine, keyRow } from './difference.ts';
 import { validated } from './validation.ts';
 
 export const PLAN_OPTIONS: Options = {
   ...MESSAGE_OPTION,
   check: { text: 'prints the difference and changes nothing; exits with 3 if there is one' },
   'dry-run': { text: 'as --check, but exits with 0', excludes: ['check'] },
+  values: { text: 'prints the values also without a terminal, where a log may keep them' },
   'allow-jobs': { text: 'also changes the jobs of a queue, which is otherwise refused' },
 };
 
@@ -34,11 +41,8 @@ export async function runPlan(
   const plan = await validated(kv, draft);
   const { changes, leasedCount, leasedKeys, extraCount } = plan;
   const { prefix } = plan.keys;
-  for (const { key, before, after } of changes) {
-    const change = { key, before: before && (await loadContent(before)), after };
-    if (output.isJson) await output.printJson(changeRow(change));
-    else await output.write(`${(await changeLines(change)).join('\n')}\n`);
-  }
+  const showsValues = given.has('values') || process.stdout.isTTY;
+  for (const change of changes) await printChange(output, change, showsValues);
   const leased = [...leasedKeys, ...(leasedCount > leasedKeys.length ? ['…'] : [])].join(', ');
   if (leasedCount > 0) notice(`left alone: ${keys(leasedCount)} with a lease (${leased})`);
   if (extraCount > 0)
@@ -55,6 +59,18 @@ export async function runPlan(
   }
   if (refused.length > 0) throw new UsageError(`nothing was changed: ${describeRisks(refused)}`);
   await printSummary(output, plan, await commitPlan(kv, plan, options));
+}
+
+async function printChange(
+  output: Output,
+  change: FolderChange,
+  showsValues: boolean,
+): Promise<void> {
+  if (!showsValues)
+    return output.isJson ? output.printJson(keyRow(change)) : output.write(`${keyLine(change)}\n`);
+  const shown = { ...change, before: change.before && (await loadContent(change.before)) };
+  if (output.isJson) return output.printJson(changeRow(shown));
+  return output.write(`${(await changeLines(shown)).join('\n')}\n`);
 }
 
 function flagOf({ kind }: Risk): string {

@@ -5,6 +5,7 @@
 import type { Entry, KvClient } from '@kvstore/client';
 import type { Content, FolderChange, FolderPlan } from '@kvstore/client/folders';
 import { Limits } from '@kvstore/contract';
+import { JSON_TYPE } from '@kvstore/std';
 import { CommandError } from '../../command-error.ts';
 import { ExitCode } from '../exit-codes.ts';
 import { asJsonString, isJsonText } from '../import/key-write.ts';
@@ -14,7 +15,7 @@ const VIOLATIONS_SHOWN_MAX = 10;
 
 /** Text that is stored as a JSON string is no difference. */
 export function inStoredForm(wanted: Content, stored: Entry): Content {
-  if (stored.contentType !== 'application/json' || !stored.hasValue) return wanted;
+  if (stored.contentType !== JSON_TYPE || !stored.hasValue) return wanted;
   const string = jsonStringOf(wanted);
   return string && Buffer.compare(string.bytes, stored.bytes()) === 0 ? string : wanted;
 }
