@@ -10,7 +10,7 @@ import type { InitResult } from '@kvstore/cluster-client';
 import { failure, type Failure, isFailure } from '@kvstore/contract';
 import { listenError, Shutdown } from '@kvstore/lifecycle';
 import { MetricRegistry } from '@kvstore/metrics';
-import { REQUEST_ID_HEADER, requestIdOf, writeProblem } from '@kvstore/nest-kit';
+import { REQUEST_ID_HEADER, requestIdOf, senderHeadOf, writeProblem } from '@kvstore/nest-kit';
 import { AllowedHosts, HealthRegistry, type ServiceStart } from '@kvstore/process';
 import { readTokens, TokenAuthenticator } from '@kvstore/service';
 import { crashIfInvariant } from '@kvstore/std';
@@ -131,13 +131,14 @@ export class WaitingServer {
   }
 
   async #resultOf(
-    { method, headers }: IncomingMessage,
+    request: IncomingMessage,
     path: string | undefined,
   ): Promise<
     | Failure
     | { readonly status: 'ok' }
     | { readonly founded: boolean; readonly members: number | undefined }
   > {
+    const { method, headers } = request;
     if (path === '/livez') return { status: 'ok' };
     if (path === '/readyz') return NO_STORE;
     const caller = this.#tokens?.admit(headers.authorization);
@@ -149,7 +150,7 @@ export class WaitingServer {
       return USER_CREDENTIALS.test(headers.authorization ?? '') ? NO_STORE : caller;
     }
     if (method !== 'POST' || path !== INIT_ROUTE) {
-      const isForeign = this.#allowedHosts?.allows(headers.host) === false;
+      const isForeign = this.#allowedHosts?.foreignHost(senderHeadOf(request)) !== undefined;
       return isForeign ? NO_STORE_FOR_HOST : this.#waiting.refusal();
     }
     // Prevent cross-site request forgery: a page of another site can send a POST without a

@@ -37,6 +37,21 @@ describe('a store without credentials', () => {
     expect((await gateway.request(KEY)).status).toBe(404);
   });
 
+  test.each(['hot', 'node'] as const)(
+    'checks the names that a proxy forwards (%s)',
+    async (edge) => {
+      for (const [status, headers] of [
+        [403, { 'x-forwarded-host': 'site.example' }],
+        [403, { 'x-forwarded-host': 'inner, site.example:443' }],
+        [403, { forwarded: 'for=192.0.2.1;Host="site.example:443";proto=https' }],
+        [404, { 'x-forwarded-host': 'kv.test, inner', forwarded: 'for=a.example;host=nas.local' }],
+      ] as const) {
+        const answer = await gateway.request(KEY, { headers }, edge);
+        expect([headers, answer.status]).toEqual([headers, status]);
+      }
+    },
+  );
+
   test('answers only probes under a foreign name', async () => {
     for (const path of ['/', '/graphql', '/readyz?verbose', '/api/v1/watch/a', '/api/v1/keys'])
       expect([path, await statusOf(path)]).toEqual([path, 403]);

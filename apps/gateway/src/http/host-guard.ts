@@ -1,7 +1,7 @@
 /**
  * Keeps a page from reaching the store through a name of its own (see `AllowedHosts`). Such a page
  * has no credentials, so the guard applies only where a request without any is served:
- * - An open store checks the `Host` of every request.
+ * - An open store checks the `Host` of every request, and the names that a proxy forwards.
  * - A store with guests checks it unless the request cannot come from such a page: it has an
  *   `Authorization` header, or an `Origin` that `cors_origins` allows, or it opens a WebSocket
  *   without an `Origin`.
@@ -9,7 +9,7 @@
 import type { IncomingMessage } from 'node:http';
 import { failure, type Failure } from '@kvstore/contract';
 import { CorsPolicy, type HotRoutes, type SenderHead, senderHeadOf } from '@kvstore/nest-kit';
-import { AllowedHosts, hostNotAllowed } from '@kvstore/process';
+import { AllowedHosts, FORWARDED_HOST_FIELDS, hostNotAllowed } from '@kvstore/process';
 import type { GatewayOptions } from '../gateway-options.ts';
 
 const REFRESH_TIMEOUT_MS = 2_000;
@@ -37,7 +37,7 @@ export class HostGuard {
   guard(routes: HotRoutes): HotRoutes {
     return {
       ...routes,
-      fields: [...routes.fields, 'authorization', 'origin'],
+      fields: [...routes.fields, 'authorization', 'origin', ...FORWARDED_HOST_FIELDS],
       serves: (target, head) => this.#passes(target, head) && routes.serves(target, head),
     };
   }
@@ -51,7 +51,9 @@ export class HostGuard {
     // refuses all its requests would never learn of that.
     return this.#options.access.refresh(REFRESH_TIMEOUT_MS).then((outage) => {
       if (this.#passes(url, head)) return undefined;
-      return outage === undefined ? hostNotAllowed(head.host) : RULES_UNKNOWN;
+      return outage === undefined
+        ? hostNotAllowed(this.#hosts.foreignHost(head) ?? '')
+        : RULES_UNKNOWN;
     });
   }
 
@@ -63,10 +65,12 @@ export class HostGuard {
   #passes(target: string, head: SenderHead): boolean {
     if (this.#requiresCertificate) return true;
     const { authenticator } = this.#options;
-    if (authenticator.isOpen) return this.#hosts.allows(head.host);
+    if (authenticator.isOpen) return this.#hosts.foreignHost(head) === undefined;
     if (authenticator.logins?.guest === undefined) return true;
     // An empty `Authorization` counts as none.
     if (head.field('authorization')) return true;
-    return this.#cors.allows(head.field('origin'), target) || this.#hosts.allows(head.host);
+    return (
+      this.#cors.allows(head.field('origin'), target) || this.#hosts.foreignHost(head) === undefined
+    );
   }
 }

@@ -7,7 +7,12 @@
  * request to any path, before it checks any limits. Our own metric registry is passed to the
  * serializer in OpenTelemetry's data model, so none of the SDK's meters, views or aggregations run.
  */
-import { createServer, type Server, type ServerResponse } from 'node:http';
+import {
+  createServer,
+  type IncomingHttpHeaders,
+  type Server,
+  type ServerResponse,
+} from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { crashIfInvariant } from '@kvstore/std';
 import type { PrometheusSerializer } from '@opentelemetry/exporter-prometheus';
@@ -34,8 +39,8 @@ export interface MetricSource {
   families(): readonly MetricFamily[] | Promise<readonly MetricFamily[]>;
 }
 
-/** Returns why a scrape with this `Host` header is refused, or undefined to serve it. */
-type HostCheck = (host: string | undefined) => string | undefined;
+/** Returns why a scrape with these headers is refused for its host, or undefined to serve it. */
+type HostCheck = (headers: IncomingHttpHeaders) => string | undefined;
 
 export class MetricsServer {
   readonly #source: MetricSource;
@@ -62,7 +67,7 @@ export class MetricsServer {
       else if (request.method !== 'GET') response.writeHead(405, { allow: 'GET' }).end();
       else if (path === '/livez') answerHealth(response, this.#health.notLive());
       else if (path === '/readyz') this.#answerReadiness(response, query).catch(fail);
-      else this.#answerScrape(response, request.headers.host).catch(fail);
+      else this.#answerScrape(response, request.headers).catch(fail);
     });
     await new Promise<void>((resolve, reject) => {
       const refuse = (error: Error): void => reject(listenError(error, 'metrics_port', host, port));
@@ -76,8 +81,8 @@ export class MetricsServer {
     return (server.address() as AddressInfo).port;
   }
 
-  async #answerScrape(response: ServerResponse, host: string | undefined): Promise<void> {
-    const refusal = this.#checkHost?.(host);
+  async #answerScrape(response: ServerResponse, headers: IncomingHttpHeaders): Promise<void> {
+    const refusal = this.#checkHost?.(headers);
     if (refusal === undefined) await answerMetrics(response, this.#source);
     else response.writeHead(403, { 'content-type': 'text/plain' }).end(`${refusal}\n`);
   }

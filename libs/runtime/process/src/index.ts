@@ -16,7 +16,12 @@ export type { CheckResult, HealthQuery } from './monitoring/health-registry.ts';
 export { observeProcess, serveMetrics } from './monitoring/process-metrics.ts';
 export { joinCluster, connectToNats } from './join-cluster.ts';
 export type { NatsClusterConnection, ClusterConnection } from './join-cluster.ts';
-export { AllowedHosts, hostNotAllowed, type HostsConfig } from './network/allowed-hosts.ts';
+export {
+  AllowedHosts,
+  FORWARDED_HOST_FIELDS,
+  hostNotAllowed,
+  type HostsConfig,
+} from './network/allowed-hosts.ts';
 export { signingLanes } from './network/signing-lanes.ts';
 export { connectToMesh } from './network/mesh-connection.ts';
 export type { MeshConnection } from './network/mesh-connection.ts';

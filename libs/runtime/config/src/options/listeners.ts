@@ -38,7 +38,7 @@ export const listenerOptions = {
   allowedHosts: optionalRow(
     'allowed_hosts',
     hostNames,
-    'Public names under which requests without credentials are served, comma-separated. `*.example.com` allows subdomains. Addresses, single labels, the names in the TLS certificate, and those under `.localhost`, `.internal`, `.svc` and `.cluster.local` need no entry.',
+    'Public names under which requests without credentials are served, comma-separated. `*.example.com` allows subdomains. Addresses, single labels, the names in the TLS certificate, and those under `.localhost`, `.local`, `.test`, `.internal`, `.home.arpa` and `.svc` need no entry.',
   ),
   trustedProxies: optionalRow(
     'trusted_proxies',

@@ -1,4 +1,5 @@
 /** The metrics that every process has, and the port that serves them. */
+import type { IncomingHttpHeaders } from 'node:http';
 import { writeFile } from 'node:fs/promises';
 import type { Config } from '@kvstore/config';
 import type { Shutdown } from '@kvstore/lifecycle';
@@ -71,8 +72,13 @@ export async function serveMetrics(
 function hostCheckOf(config: Config) {
   if (!isLoopback(config.host) && config.isolatedNetwork !== 'true') return undefined;
   const hosts = new AllowedHosts(config);
-  return (host: string | undefined) =>
-    hosts.allows(host) ? undefined : hostNotAllowed(host).detail;
+  return (headers: IncomingHttpHeaders) => {
+    const host = hosts.foreignHost({
+      host: headers.host,
+      field: (name) => headers[name]?.toString(),
+    });
+    return host === undefined ? undefined : hostNotAllowed(host).detail;
+  };
 }
 
 /**

@@ -16,6 +16,9 @@ test.each([
   'host.docker.internal:8080',
   'kvstore-0.kvstore.shop.svc:8080',
   'kvstore-client.shop.svc.cluster.local.:8080',
+  'raspberrypi.local',
+  'shop.test:8080',
+  'nas.home.arpa',
   hostname(),
 ])('%s passes by default', (host) => {
   expect(byDefault.allows(host)).toBe(true);
@@ -30,7 +33,8 @@ test.each([
   'a_b.example.com',
   'a.internal.example',
   'a.notlocalhost',
-  'a.mycluster.local',
+  'a.myhome.arpa',
+  'a.local.example.com',
   'localhost:8080@example.com',
   'example.com/.localhost',
   '[example.com]',

@@ -14,13 +14,22 @@ import { LRUCache } from 'lru-cache';
 
 const HOST_AND_PORT = /^([\w.-]+?|\[[^\]]+\])\.?(?::\d*)?$/;
 /** No top-level domain has an underscore, but a Compose network does: `gateway-1.kvstore_default`. */
-const PRIVATE_SUFFIX = /\.(localhost|internal|svc|cluster\.local|[^._]*_[^.]*)$/;
+const PRIVATE_SUFFIX = /\.(localhost|local|test|internal|home\.arpa|svc|[^._]*_[^.]*)$/;
+const FORWARDED_HOST = /(?<=\bhost="?)[^";,\s]+/gi;
 const REMEMBERED_MAX = 1_000;
+
+/** The headers in which a proxy that rewrites `Host` passes on the name that the client has called. */
+export const FORWARDED_HOST_FIELDS = ['x-forwarded-host', 'forwarded'] as const;
 
 export type HostsConfig = Pick<Config, 'host'> &
   Partial<Pick<Config, 'allowedHosts' | 'linkAddress'>> & {
     readonly etcdClientUrls?: readonly string[] | undefined;
   };
+
+interface RequestHead {
+  readonly host: string | undefined;
+  field(name: (typeof FORWARDED_HOST_FIELDS)[number]): string | undefined;
+}
 
 export class AllowedHosts {
   /** In lower case. `*.example.com` stands for the subdomains. */
@@ -42,9 +51,21 @@ export class AllowedHosts {
     this.#isCertified = isCertified;
   }
 
-  /** `host` is the value of a `Host` header. A request without one is not from a browser. */
-  allows(host: string | undefined): boolean {
-    if (host === undefined || this.#remembered.has(host)) return true;
+  /**
+   * Returns a name of the request that is not allowed, if there is one. A request without a name is
+   * not from a browser.
+   */
+  foreignHost(head: RequestHead): string | undefined {
+    if (head.host !== undefined && !this.allows(head.host)) return head.host;
+    const [list, standard] = [head.field('x-forwarded-host'), head.field('forwarded')];
+    if (!list && !standard) return undefined;
+    const names = [...(list?.match(/[^,\s]+/g) ?? []), ...(standard?.match(FORWARDED_HOST) ?? [])];
+    return names.find((name) => !this.allows(name));
+  }
+
+  /** `host` may have a port. */
+  allows(host: string): boolean {
+    if (this.#remembered.has(host)) return true;
     const name = nameOf(host);
     if (name === undefined || !this.#allowsName(name)) return false;
     this.#remembered.set(host, true);
@@ -62,7 +83,7 @@ export class AllowedHosts {
 }
 
 /** The failure for a `Host` that is not allowed. */
-export function hostNotAllowed(host = ''): Failure {
+export function hostNotAllowed(host: string): Failure {
   const name = nameOf(host) ?? 'this host';
   return failure(
     'PERMISSION_DENIED',
