@@ -12,6 +12,7 @@ import { clientFile, type ClientOperation } from './client.ts';
 import { commentOf, commentsFile } from './comments.ts';
 import { fileDescriptor, type FileDescriptor } from './file-descriptor.ts';
 import { itemWritersFile } from './item-writers.ts';
+import { clientMarksFile, markOf } from './marks.ts';
 import { STANDARD_FILES } from './standard-files.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -40,6 +41,8 @@ const TIMESTAMP_SOURCE = `
 /** Returns the generated text by file path. */
 export function generateApi(): Readonly<Record<string, string>> {
   const scope = parse(readFileSync(join(ROOT, PROTO), 'utf8'), PACKAGE);
+  // The marks describe the declaration, and are no part of any message.
+  for (const name of ['mark', 'Mark']) scope.remove(scope.get(name) as protobuf.ReflectionObject);
   const nested = scope.nestedArray;
   const enums = nested.filter((each) => each instanceof protobuf.Enum);
   const messages = inOrder(nested.filter((each) => each instanceof protobuf.Type));
@@ -66,6 +69,11 @@ export function generateApi(): Readonly<Record<string, string>> {
       messages,
       service.methodsArray.filter((each) => !each.responseStream).map(clientOperationOf),
       doc,
+    ),
+    'clients/typescript/src/gen/marks.ts': clientMarksFile(
+      HEADER,
+      readFileSync(join(ROOT, 'libs/gateway/api/src/marks.ts'), 'utf8'),
+      service.methodsArray.filter((each) => !each.responseStream),
     ),
     'libs/gateway/api/src/gen/descriptors.ts':
       `${HEADER}import type { FileDescriptor } from '../schema.ts';\n` +
@@ -230,7 +238,8 @@ function schemaOf({ name, fieldsArray }: protobuf.Type, isFrequent: boolean): st
     const known = kind !== undefined || field.parent?.parent?.get(field.type);
     if (!known) refuse(field, `has the type ${field.type}`);
     const type = kind === undefined ? field.type : `'${kind}'`;
-    return `  ['${field.name}', ${field.id}, ${type}, '${ruleOf(field)}'],\n`;
+    const mark = markOf(field) === undefined ? '' : `, '${markOf(field)}'`;
+    return `  ['${field.name}', ${field.id}, ${type}, '${ruleOf(field)}'${mark}],\n`;
   });
   const list = fields.length === 0 ? '[]' : `[\n${fields.join('')}]`;
   const defaults = fieldsArray.map((field) => `${field.name}: ${defaultOf(field)}`).join(', ');

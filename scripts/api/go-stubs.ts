@@ -29,11 +29,12 @@ export function goStubs(): Readonly<Record<string, string>> {
   }
 }
 
-/** Removes the `google.api` annotations: only the gateway reads them, and Go would need a package. */
+/** Removes the annotations: only the gateway reads them, and Go would need a package. */
 function plainDeclaration(): string {
   return readFileSync(join(ROOT, 'proto/kvstore/v1/kvstore.proto'), 'utf8')
-    .replaceAll(/^import "google\/api\/.*\n/gm, '')
-    .replaceAll(/ \[\(google\.api\.field_behavior\) = REQUIRED\]/g, '')
+    .replaceAll(/^import "google\/(api\/|protobuf\/descriptor).*\n/gm, '')
+    .replace(/(^\/\/.*\n)*^enum Mark [^]*?^extend [^]*?^\}\n/m, '')
+    .replaceAll(/ \[\(.*\];$/gm, ';')
     .replaceAll(/\n *option \(google\.api\.http\) = [^]*?\};\n/g, '\n');
 }
 

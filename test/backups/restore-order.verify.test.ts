@@ -81,7 +81,7 @@ test('a restore to a time keeps the order, from files and into a new cluster', a
 test('a rollback of one prefix puts its keys back among the others', async () => {
   const { node, time } = await startChat();
   await clientOf(node).delete('chat/l');
-  await restoreInto(node, '--time', time, '--prefix', 'chat/l', '--replace');
+  await restoreInto(node, '--time', time, '--prefix', 'chat/l', '--literal', '--replace');
   expect(await orderWithNewKey(node)).toBe('zlabc');
 });
 

@@ -152,7 +152,9 @@ longTest()(
       stderr: expect.stringContaining('replace') as string,
     });
     expect(await contentOf(first, 'k/')).toEqual(writes.at(middle));
-    expect(backup(first, 'restore', '--prefix', 'k/1', '--replace', ...from).status).toBe(0);
+    expect(
+      backup(first, 'restore', '--prefix', 'k/1', '--literal', '--replace', ...from).status,
+    ).toBe(0);
     const isInside = ([key]: readonly [string, string]): boolean => key.startsWith('k/1');
     expect(await contentOf(first)).toEqual({
       other: 'stays',
@@ -324,7 +326,16 @@ test('a protected store comes back protected, with its settings, and a lock stay
     retryable: false,
   });
   await kv.namespace('two').delete('k');
-  const again = ['--namespace', 'two', '--prefix', 'k', '--replace', ...from, ...asAnn];
+  const again = [
+    '--namespace',
+    'two',
+    '--prefix',
+    'k',
+    '--literal',
+    '--replace',
+    ...from,
+    ...asAnn,
+  ];
   expect(backup(node, 'restore', ...again).stderr).toMatch(
     /Nothing was changed: the namespace two would have 2 bytes, and its quota allows 1/,
   );

@@ -13,6 +13,7 @@ import { formatCount, formatTime } from './parts/format.ts';
 import { useAction, useLoaded } from './parts/hooks.ts';
 import { PagedTable } from './parts/paged-table.tsx';
 import { hasPermission } from './permissions.ts';
+import { filledIn } from './parts/links.ts';
 import type { Session } from './session.ts';
 
 type Sink = NonNullable<ReplyOf<'SinkGet'>['sink']>;
@@ -125,7 +126,12 @@ export function SinksView({ session: { kv, access } }: { session: Session }) {
             onSubmit={({ name = '', destination = '', start, ...others }, clear) =>
               change(
                 () =>
-                  kv.call('SinkAdd', { name, destination, snapshot: start === 'keys', ...others }),
+                  kv.call('SinkAdd', {
+                    name,
+                    destination,
+                    snapshot: start === 'keys',
+                    ...filledIn(others),
+                  }),
                 `The sink ${name} is added.`,
                 clear,
               )

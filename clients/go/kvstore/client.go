@@ -38,6 +38,8 @@ type Client struct {
 	namespace   string
 	consistency kvstorepb.Consistency
 	message     string
+	// Fails every call, if it is set.
+	err error
 }
 
 type gateways struct {
@@ -106,10 +108,14 @@ func (c *Client) Close() error {
 	return first
 }
 
-// Namespace is the same store with other keys. The empty name is that of the namespace "default", as in gRPC.
+// Namespace is the same store with other keys. With an empty name, every call fails.
 func (c *Client) Namespace(name string) *Client {
 	client := *c
-	client.namespace = name
+	client.namespace, client.err = name, nil
+	if name == "" {
+		// gRPC would not send it, and the call would go to the default namespace.
+		client.err = invalid(`the namespace is empty: the default one is named "default"`)
+	}
 	return &client
 }
 

@@ -20,6 +20,9 @@ func (c *Client) call(
 	writes bool,
 	try func(context.Context, kvstorepb.KVStoreClient) error,
 ) error {
+	if c.err != nil {
+		return c.err
+	}
 	if ctx.Err() == context.Canceled {
 		return ctx.Err()
 	}

@@ -12,7 +12,10 @@ import (
 func TestAnOptionOrGuardWithoutAValueIsRefused(t *testing.T) {
 	client, ctx := connect(t), context.Background()
 	must(t, client.Put(ctx, "a", "kept"))
-	slips := map[string]error{}
+	unnamed := client.Namespace("")
+	watcher := unnamed.Watch(ctx, "")
+	<-watcher.Ready()
+	slips := map[string]error{"Delete in an empty namespace": unnamed.Delete(ctx, "a"), "Watch of an empty namespace": watcher.Err()}
 	for name, option := range map[string]PutOption{
 		"a nil option":           nil,
 		"WithTTL(0)":             WithTTL(0),

@@ -49,6 +49,9 @@ func (w *Watcher) run(ctx context.Context, client *Client, request *kvstorepb.Wa
 	var began sync.Once
 	defer began.Do(func() { close(w.ready) })
 	defer close(w.events)
+	if w.err = client.err; w.err != nil {
+		return
+	}
 	hasWarned := false
 	for pause := pauseMin; ; pause = longer(pause) {
 		api, gateway := client.gateways.pick()

@@ -13,11 +13,16 @@ ReadTime = Union[datetime, str]
 _MESSAGE_BYTES_MAX = 1024
 
 
-class _NoPrefix(str):
-    """The default of a prefix, which can be told apart from an empty one that was passed."""
+# The default of a guard or bound, which can be told apart from a None that was passed.
+NOT_GIVEN: Any = object()
 
 
-NO_PREFIX = _NoPrefix()
+def check_guard(name: str, value: Any) -> Any:
+    """None if the guard or bound is not given. One that is None or empty would widen the write."""
+    if value is None or value == '':
+        blank = 'None' if value is None else 'empty'
+        raise invalid(f'{name} is {blank}, so it would limit nothing: give it a value, or leave it out')
+    return None if value is NOT_GIVEN else value
 
 
 def check_text(what: str, value: Any) -> str:
@@ -76,13 +81,6 @@ def check_range(prefix: str, start: Optional[str], end: Optional[str]) -> dict[s
         raise invalid('end is empty, and no key comes before that: leave it out for a range without an end')
     bounds = {name: check_text(name, key) for name, key in (('start', start), ('end', end)) if key is not None}
     return {name: key for name, key in {'prefix': check_text('a prefix', prefix), **bounds}.items() if key}
-
-
-def check_deleted_range(prefix: str, start: Optional[str], end: Optional[str]) -> dict[str, str]:
-    for name, key in (('prefix', prefix), ('start', start)):
-        if key == '' and key is not NO_PREFIX:
-            raise invalid(f'{name} is empty, so it would not limit the delete: give it a value, or leave it out')
-    return check_range(prefix, start, end)
 
 
 def check_time(time: Optional[ReadTime]) -> Optional[str]:

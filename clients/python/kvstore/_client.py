@@ -15,10 +15,10 @@ from ._backoff import backoff
 from ._batch import ITEMS_MAX, run_batch
 from ._bulk_write import BulkWrite, batches
 from ._checks import (
-    NO_PREFIX,
+    NOT_GIVEN,
     ReadTime,
     check_count,
-    check_deleted_range,
+    check_guard,
     check_keys,
     check_message,
     check_range,
@@ -71,15 +71,13 @@ class KvClient:
         if not callable(token):
             authorization(token)
         # An empty one is that of an environment variable that is not set.
-        self._api = Api(Gateways(addresses, tls), check_text('a namespace', namespace) or 'default', timeout, token)
+        self._api = Api(Gateways(addresses, tls), _check_namespace(namespace), timeout, token)
         self._empty_locks: set[LockId] = set()
 
     def namespace(self, name: str) -> KvClient:
         """The same store with other keys."""
-        if check_text('a namespace', name) == '':
-            raise invalid("the namespace is empty: the default one is named 'default'")
         client = copy.copy(self)
-        client._api = replace(self._api, namespace=name)
+        client._api = replace(self._api, namespace=_check_namespace(name))
         return client
 
     def get(
@@ -128,7 +126,7 @@ class KvClient:
         *,
         ttl: Union[int, Literal['keep'], None] = None,
         tags: Optional[Mapping[str, str]] = None,
-        if_revision: Optional[int] = None,
+        if_revision: int = NOT_GIVEN,
         lease: Optional[int] = None,
         content_type: Optional[str] = None,
         message: Optional[str] = None,
@@ -171,7 +169,7 @@ class KvClient:
         revisions = {each['key']: each['mod_revision'] for batch in batches(small) for each in write.batch('put', batch)}
         return [
             revisions.get(key)
-            or write.alone(key, lambda api: put_alone(api, key, data, {'content-type': kind}, ttl, tags, None, lease))
+            or write.alone(key, lambda api: put_alone(api, key, data, {'content-type': kind}, ttl, tags, NOT_GIVEN, lease))
             for key, (data, kind) in encoded.items()
         ]
 
@@ -212,7 +210,7 @@ class KvClient:
             time.sleep(random.uniform(0, next(pauses)))
 
     def patch(
-        self, key: str, members: Mapping[str, Any], *, if_revision: Optional[int] = None, message: Optional[str] = None
+        self, key: str, members: Mapping[str, Any], *, if_revision: int = NOT_GIVEN, message: Optional[str] = None
     ) -> int:
         """Applies a JSON merge patch, in which None removes a member, and returns the revision. The key must exist."""
         if not isinstance(members, Mapping):
@@ -222,7 +220,7 @@ class KvClient:
         path = f"/keys/{escape(check_text('a key', key))}"
         return int(self._api.with_message(message).call('PATCH', path, headers=headers, data=data)['revision'])
 
-    def delete(self, key: str, *, if_revision: Optional[int] = None, message: Optional[str] = None) -> bool:
+    def delete(self, key: str, *, if_revision: int = NOT_GIVEN, message: Optional[str] = None) -> bool:
         """Whether it was there."""
         change = self.transaction().delete(key, if_revision=if_revision)
         change.commit(message=message)
@@ -234,10 +232,11 @@ class KvClient:
         return [each['existed'] for batch in batches(check_keys('delete', keys)) for each in write.batch('delete', batch)]
 
     def delete_range(
-        self, prefix: str = NO_PREFIX, *, start: Optional[str] = None, end: Optional[str] = None, message: Optional[str] = None
+        self, prefix: str = NOT_GIVEN, *, start: str = NOT_GIVEN, end: str = NOT_GIVEN, message: Optional[str] = None
     ) -> int:
         """How many keys there were. It needs a prefix or a bound. More than 1,000 keys are deleted in several steps."""
-        return int(self._api.with_message(message).call('DELETE', '/keys', check_deleted_range(prefix, start, end))['deleted'])
+        bounds = check_range(check_guard('prefix', prefix) or '', check_guard('start', start), check_guard('end', end))
+        return int(self._api.with_message(message).call('DELETE', '/keys', bounds)['deleted'])
 
     def increment(self, key: str, by: int = 1, *, ttl: Optional[int] = None, message: Optional[str] = None) -> int:
         """Adds to an integer, which a missing key has as 0, and returns the sum. The key is then JSON.
@@ -408,7 +407,7 @@ def put_alone(
     headers: dict[str, str],
     ttl: Union[int, Literal['keep'], None],
     tags: Optional[Mapping[str, str]],
-    if_revision: Optional[int],
+    if_revision: int,
     lease: Optional[int],
 ) -> int:
     fields = put_fields(None if ttl == 'keep' else ttl, tags, lease)
@@ -436,8 +435,14 @@ def _read_fields(
     }
 
 
-def _precondition(if_revision: Optional[int]) -> dict[str, str]:
-    revision = check_count('if_revision', if_revision)
+def _check_namespace(name: str) -> str:
+    if check_text('a namespace', name) == '':
+        raise invalid("the namespace is empty: the default one is named 'default'")
+    return name
+
+
+def _precondition(if_revision: int) -> dict[str, str]:
+    revision = check_count('if_revision', check_guard('if_revision', if_revision))
     if revision is None:
         return {}
     return {'if-match': f'"{revision}"'} if revision else {'if-none-match': '*'}

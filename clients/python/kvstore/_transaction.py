@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Mapping, Optional
 
-from ._checks import check_count, check_text
+from ._checks import NOT_GIVEN, check_count, check_guard, check_text
 from ._entry import encode_value, put_fields, value_fields
 from ._errors import KvError, cause_of, invalid
 from ._lease import Lock
@@ -33,7 +33,7 @@ class Transaction:
         *,
         ttl: Optional[int] = None,
         tags: Optional[Mapping[str, str]] = None,
-        if_revision: Optional[int] = None,
+        if_revision: int = NOT_GIVEN,
         lease: Optional[int] = None,
         content_type: Optional[str] = None,
     ) -> Transaction:
@@ -45,15 +45,15 @@ class Transaction:
         self._check_put(key, lease)
         return self._add('put', key, if_revision, content_type=kind, **value_fields(data), **put_fields(ttl, tags, lease))
 
-    def delete(self, key: str, *, if_revision: Optional[int] = None) -> Transaction:
+    def delete(self, key: str, *, if_revision: int = NOT_GIVEN) -> Transaction:
         return self._add('delete', key, if_revision)
 
     def increment(self, key: str, by: int = 1, *, ttl: Optional[int] = None) -> Transaction:
-        return self._add('add', key, None, by=by, **put_fields(ttl, None, None))
+        return self._add('add', key, NOT_GIVEN, by=by, **put_fields(ttl, None, None))
 
     def get(self, key: str) -> Transaction:
         """Reads the key as the operations before this one leave it."""
-        return self._add('get', key, None)
+        return self._add('get', key, NOT_GIVEN)
 
     def check(self, key: str, revision: int) -> Transaction:
         """Commits only if the key still has this revision; 0: if there is no such key."""
@@ -87,9 +87,9 @@ class Transaction:
             raise KvError('COMMIT_UNKNOWN', message) from error
         return revision
 
-    def _add(self, kind: str, key: str, if_revision: Optional[int], **fields: Any) -> Transaction:
+    def _add(self, kind: str, key: str, if_revision: int, **fields: Any) -> Transaction:
         operation = {'type': kind, 'key': check_text('a key', key), **fields}
-        self._operations.append((operation, check_count('if_revision', if_revision)))
+        self._operations.append((operation, check_count('if_revision', check_guard('if_revision', if_revision))))
         return self
 
     def _request(self) -> dict[str, Any]:

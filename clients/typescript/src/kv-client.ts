@@ -494,7 +494,7 @@ export class KvClient implements AsyncDisposable {
   /**
    * Calls any API operation by name, with the fields from the API reference. On a client that was
    * given a namespace, `SinkAdd`, `Changes` and `HotKeys` cover only that one, unless the request has
-   * `only_namespace`.
+   * `only_namespace`. There, `'*'` is all namespaces.
    */
   call<Name extends OperationName>(
     name: Name,

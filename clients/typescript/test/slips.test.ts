@@ -125,6 +125,21 @@ test('optional settings that are undefined stay unset', async () => {
   expect(fetch).toHaveBeenCalledTimes(2);
 });
 
+test('optional settings that are null are not given', async () => {
+  const nulls = [...PUT.filter((name) => !GUARDS.includes(name)), 'message'].map((name) => [
+    name,
+    null,
+  ]);
+  await kv.put('k', 1);
+  await kv.put('k', 1, Object.fromEntries(nulls) as PutOptions);
+  const [plain, withNulls] = (fetch.mock.calls as unknown as [string][]).map(([url]) =>
+    url.replace(/timeout=\w+/, ''),
+  );
+  expect(withNulls).toBe(plain);
+  await kv.atomic().set('k', 1, { ttl: null }).add('n', 1, { ttl: null }).commit({ message: null });
+  expect(JSON.stringify(fetch.mock.lastCall)).not.toMatch(/ttl_seconds|message/);
+});
+
 test('the compiler reports a slip, also in options that are not a literal', async () => {
   const [misspelled, entry] = [{ ttl: 1, nx: true }, undefined as Entry | undefined];
   // @ts-expect-error -- an unknown option

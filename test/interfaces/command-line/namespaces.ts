@@ -14,7 +14,7 @@ export function testChosenNamespace({ kv, kvstore, env }: Session): void {
     inShop('sink add a pull');
     inShop(`call SinkAdd ${JSON.stringify(sink('b'))}`);
     await kv.namespace('shop').call('SinkAdd', { ...sink('c'), prefix: 'p/' });
-    await kv.namespace('shop').call('SinkAdd', { ...sink('d'), only_namespace: '' });
+    await kv.namespace('shop').call('SinkAdd', { ...sink('d'), only_namespace: '*' });
     await kv.call('SinkAdd', sink('e'));
     kvstore('sink add f pull');
     const { sinks = [] } = await kv.call('SinkList', {});

@@ -136,7 +136,7 @@ test(
     await fillUntilRefused(store);
     const restore = (...words: string[]) => store.run('backup', 'restore', '--replace', ...words);
 
-    const refused = await restore('--prefix', 'kept', '--revision', `${first}`);
+    const refused = await restore('--prefix', 'kept', '--literal', '--revision', `${first}`);
     expect(refused.output).toMatch(/Nothing was changed: .*NO_SPACE/);
     expect(await store.succeed('backup', 'list')).not.toContain('was not finished');
     const typo = await restore('--prefix', 'typo/', '--revision', `${first}`);

@@ -5,6 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { operationOf } from '@kvstore/api';
 import { type Option, UsageError } from '@kvstore/config';
 import { crash } from '@kvstore/std';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
@@ -60,6 +61,7 @@ async function run(command: ClientCommand, line: readonly string[]) {
 function wordsOf({ name, usage }: ClientCommand): readonly string[] {
   if (name === 'call') return ['List'];
   if (name === 'import') return ['300'];
+  if (name === 'del') return ['300/'];
   const required = usage.replaceAll(/\[.*?\]…?| -- .*/g, '').match(/\S+/g) ?? [];
   return required.map((word) => (word === 'JSON' ? '{}' : '300'));
 }
@@ -73,6 +75,7 @@ const SAMPLES: Readonly<Record<string, string>> = {
   tag: 'a=b',
   consistency: 'eventual',
   method: 'jwt',
+  'key-prefix': '300/',
   'content-type': 'text/html',
   'new-password-file': passwordFile,
 };
@@ -138,7 +141,7 @@ test.each(commands)('%s refuses empty, repeated and unknown arguments', async (n
 const LATER =
   /^(watch|lock|import|member can-stop) --|--(progress|no-wait)$|^del --strict$|^history --(patch|limit)$|^revert --(values|check|dry-run|message|allow-\w+)$|^env --(allow-empty|cache|watch|grace)$|^backup list --ranges$|^mirror \w+ --(wait|from)$|^index watch --(current|from-revision|time|latest|count|limit|reverse)$/;
 /** Combinations in which the first option implies the second. */
-const IMPLIED = /^(put|del) --if-revision 7 --if-exists$/;
+const IMPLIED = /^(put|del) --if-revision 7 --if-exists$|-prefix (300\/ )?--literal$/;
 
 test.each(commands)(
   'each option of %s has an effect or is refused, even when combined with another',
@@ -165,6 +168,40 @@ test.each(commands)(
   },
 );
 
+/** The only values of an option that remove a restriction, or change nothing in a request that writes. */
+const MEANS_NONE = [
+  'put --ttl 0',
+  'user set --role none',
+  'user set --key-prefix none',
+  'user set --requests-per-second none',
+  'user set --bytes-per-second none',
+  'user set --watches none',
+  'limit set --requests-per-second none',
+  'limit set --bytes-per-second none',
+  'quota set --keys none',
+  'quota set --bytes none',
+];
+
+test('0 and none lift a restriction only where that is their documented meaning', async () => {
+  const lifted: string[] = [];
+  for (const [name, command] of commands) {
+    const writes = command.operations.some(
+      (each) => each !== 'Watch' && operationOf(each).routes[0]?.method !== 'GET',
+    );
+    if (!writes) continue;
+    const without = (await run(command, lineOf(command, []))).requests.join();
+    for (const [option, { value }] of Object.entries(command.options ?? {})) {
+      if (value === undefined || LATER.test(`${name} --${option}`)) continue;
+      for (const blank of ['0', 'none']) {
+        const sent = (await run(command, lineOf(command, [`--${option}`, blank]))).requests.join();
+        const isLifted = sent === without || /clear\\":\[\\"|\[\\"\*/.test(sent);
+        if (sent !== '' && isLifted) lifted.push(`${name} --${option} ${blank}`);
+      }
+    }
+  }
+  expect(lifted).toEqual(MEANS_NONE);
+});
+
 /** `''` stands for an empty argument. */
 function typed(line: string) {
   const words = line.split(' ').map((word) => (word === "''" ? '' : word));
@@ -175,6 +212,7 @@ function typed(line: string) {
 test.each([
   ['del --prefix dp/ --if-revision 1', '--prefix cannot be combined with --if-revision'],
   ['del --prefix dp/ --strict', '--prefix cannot be combined with --strict'],
+  ['del a --literal', '--literal needs --prefix'],
   ["del --prefix a ''", 'KEY is empty'],
   ["put a 1 '' 2", 'KEY is empty'],
   ['put a 1 --if-revision 0 --if-exists', '--if-revision 0 cannot be combined with --if-exists'],

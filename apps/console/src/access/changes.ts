@@ -1,5 +1,6 @@
 /** Turns the form of a user into a request, and says in words what a save has changed. */
 import type { ReplyOf, RequestOf } from '@kvstore/client';
+import { checkGrantedPrefix } from '@kvstore/client/folders';
 import type { Fields } from '../parts/links.ts';
 
 export type User = NonNullable<ReplyOf<'UserSet'>['user']>;
@@ -31,7 +32,7 @@ export function formOf(user: User): Readonly<Record<Name, string>> {
 
 /**
  * Returns only the fields that were edited, so that a save keeps what others have changed since the
- * table was loaded. An empty value removes a field.
+ * table was loaded. Emptying a field removes it, but only * opens all namespaces.
  */
 export function changedFields(user: User, fields: Fields): Omit<RequestOf<'UserSet'>, 'username'> {
   const before = formOf(user);
@@ -39,15 +40,22 @@ export function changedFields(user: User, fields: Fields): Omit<RequestOf<'UserS
   // The store would take a new prefix to mean `default`, although the form says all namespaces.
   if (edited.includes('namespace_prefix') && fields['namespaces'] === '*')
     edited.push('namespaces');
-  const isEmptied = edited.includes('namespaces') && fields['namespaces']?.trim() === '';
-  const values = Object.fromEntries(edited.map((name) => [name, valueOf(name, fields[name])]));
-  return isEmptied && fields['namespace_prefix'] ? { ...values, namespaces: ['default'] } : values;
+  if (edited.includes('namespace_prefix')) checkGrantedPrefix(fields['namespace_prefix'] ?? '');
+  const isEmptied = (name: Name): boolean => fields[name]?.trim() === '';
+  if (edited.includes('namespaces') && isEmptied('namespaces') && !fields['namespace_prefix'])
+    throw new Error('Namespaces is empty. Name at least one, or write * for all.');
+  const clear: readonly Name[] = edited.filter((name) => isEmptied(name) && name !== 'namespaces');
+  const values = edited
+    .filter((name) => !clear.includes(name))
+    .map((name) => [name, valueOf(name, fields[name])] as const);
+  return { ...Object.fromEntries(values), ...(clear.length > 0 && { clear }) };
 }
 
 function valueOf(name: Name, text = ''): string | number | readonly string[] {
   if (name === 'namespace_prefix') return text;
-  if (name === 'roles' || name === 'namespaces') return text.split(/\s+/).filter(Boolean);
-  return Number(text);
+  const words = text.split(/\s+/).filter(Boolean);
+  if (name === 'namespaces') return words.length > 0 ? words : ['default'];
+  return name === 'roles' ? words : Number(text);
 }
 
 export function describeUser(user: User): string {

@@ -1,5 +1,6 @@
 /** The form that starts a restore, and the restore's progress display. */
 import type { ReplyOf, RequestOf } from '@kvstore/client';
+import { checkReplacedPrefix } from '@kvstore/client/folders';
 import { useState } from 'preact/hooks';
 import { ActionOutcome, ConfirmDialog, Field, Form, Message, Select } from '../parts/controls.tsx';
 import { formatCount, formatTime, plural } from '../parts/format.ts';
@@ -48,6 +49,7 @@ export function RestoreForm({ session: { kv }, backups = [], onStarted }: Restor
         replace: true,
         ...(!namespace && !prefix && { all: true }),
       };
+      await checkReplacedPrefix(kv.namespace(namespace || 'default'), prefix ?? '');
       const preview = await dryRun(kv, request);
       // A restore of everything also brings back settings.
       if (request.all || preview.written_keys || preview.deleted_keys)

@@ -2,10 +2,13 @@
 
 export type Fields = Readonly<Record<string, string>>;
 
-/** Empty fields are left out. */
+/** Leaves out the empty fields. */
+export function filledIn(fields: Fields): Fields {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ''));
+}
+
 export function viewLink(hash: string, fields: Fields): string {
-  const given = Object.entries(fields).filter(([, value]) => value !== '');
-  return `${hash}?${new URLSearchParams(given).toString()}`;
+  return `${hash}?${new URLSearchParams(filledIn(fields)).toString()}`;
 }
 
 /** Parses the query. Missing or empty fields get their defaults. */
@@ -13,6 +16,5 @@ export function fieldsOf<Name extends string>(
   query: string,
   defaults: Readonly<Record<Name, string>>,
 ): Readonly<Record<Name, string>> {
-  const given = [...new URLSearchParams(query)].filter(([, value]) => value !== '');
-  return { ...defaults, ...Object.fromEntries(given) };
+  return { ...defaults, ...filledIn(Object.fromEntries(new URLSearchParams(query))) };
 }

@@ -36,7 +36,7 @@ import { DocumentCache } from './execution/document-cache.ts';
 import { Engine } from './execution/engine.ts';
 import { execute, type PreparedOperation } from './execution/execute.ts';
 import { Endpoints, GraphqlContext } from './graphql-context.ts';
-import { refuseSlips } from './input-slips.ts';
+import { checkInputs } from './check-inputs.ts';
 import { lostResultsError } from './lost-results.ts';
 import {
   PersistedQueries,
@@ -196,7 +196,7 @@ export class GraphqlEdge {
       return SUBSCRIBED;
     }
     const isMutation = prepared.plan.operation === OperationTypeNode.MUTATION;
-    if (isMutation) refuseSlips(prepared);
+    if (isMutation) checkInputs(prepared);
     // The answer's text may turn out not to fit in memory. Record that a mutation has begun, so
     // that the error in that case does not claim that nothing was written.
     context.text.hasMutationBegun ||= isMutation;

@@ -13,6 +13,7 @@ import {
   type RequestOf,
   streamOf,
   type StreamRequestOf,
+  valueFault,
 } from '@kvstore/api';
 import { refuse } from '@kvstore/contract';
 
@@ -81,14 +82,16 @@ export function checkedText(text: string): string {
 
 function messageOf(schema: MessageSchema, args: Fields): Fields {
   const message = newMessage(schema) as Record<string, unknown>;
-  const fields = fieldsByGraphqlName.getOrInsertComputed(schema, mapFields);
+  const fields = fieldsOf(schema);
   // A message has far more fields than a request gives.
   for (const given in args) {
     const field = fields.get(given);
     // An explicit null counts as an absent argument.
     const value = args[given] ?? undefined;
     if (field === undefined || value === undefined) continue;
-    const { name, type, rule } = field;
+    const { name, type, rule, mark } = field;
+    const fault = mark === 'NAMESPACE' ? valueFault(mark, value) : undefined;
+    if (fault !== undefined) refuse(`${given} ${fault}.`);
     if (rule === 'map') message[name] = mapOf(value as readonly Tag[]);
     else if (rule === 'list')
       message[name] = (value as unknown[]).map((each) => convertValue(type, each, name));
@@ -100,6 +103,11 @@ function messageOf(schema: MessageSchema, args: Fields): Fields {
 type Field = MessageSchema['fields'][number];
 
 const fieldsByGraphqlName = new WeakMap<MessageSchema, ReadonlyMap<string, Field>>();
+
+/** The fields of a message, by their names in GraphQL. */
+export function fieldsOf(schema: MessageSchema): ReadonlyMap<string, Field> {
+  return fieldsByGraphqlName.getOrInsertComputed(schema, mapFields);
+}
 
 function mapFields({ fields }: MessageSchema): ReadonlyMap<string, Field> {
   return new Map(fields.map((field) => [graphqlName(field.name), field]));

@@ -42,7 +42,7 @@ function readConditions(given: object | undefined): object | undefined {
 
 test('a PutRequest is read as it was written', async () => {
   const messages = fc.record({
-    namespace: texts,
+    namespace: texts.filter(Boolean),
     key: texts,
     value: fc.uint8Array({ maxLength: 400 }).map((bytes) => Buffer.from(bytes)),
     content_type: texts,
@@ -74,7 +74,7 @@ test('a PutRequest is read as it was written', async () => {
 
 test('a GetRequest and a DeleteRequest are read as they were written', async () => {
   const gets = fc.record({
-    namespace: texts,
+    namespace: texts.filter(Boolean),
     key: texts,
     consistency: fc.constantFrom('LINEARIZABLE', 'LEASE', 'SESSION', 'EVENTUAL'),
     min_revision: numbers,
@@ -92,7 +92,7 @@ test('a GetRequest and a DeleteRequest are read as they were written', async () 
     }),
   );
   const deletes = fc.record({
-    namespace: texts,
+    namespace: texts.filter(Boolean),
     key: texts,
     strict: fc.boolean(),
     idempotency_key: texts,

@@ -8,7 +8,7 @@
  * created (ADR 11). Throws `DecodeError`. If a field occurs more than once, the last scalar wins,
  * messages are merged, and lists are joined.
  */
-import { ProtoReader, WireType } from '@kvstore/api';
+import { FieldError, ProtoReader, valueFault, WireType } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
 import { DecodeError } from '@kvstore/std';
 
@@ -135,7 +135,7 @@ function readKeyedMessage<M extends Mutable<KeyName>>(
   for (let fieldNumber = reader.nextField(); fieldNumber !== 0; fieldNumber = reader.nextField()) {
     switch (fieldNumber) {
       case 1:
-        if (reader.matchOrSkip(BYTES)) message.namespace = reader.text();
+        if (reader.matchOrSkip(BYTES)) message.namespace = reader.text() || refuseEmptyNamespace();
         break;
       case 2:
         if (reader.matchOrSkip(BYTES)) message.key = reader.utf8();
@@ -145,6 +145,10 @@ function readKeyedMessage<M extends Mutable<KeyName>>(
     }
   }
   return message;
+}
+
+function refuseEmptyNamespace(): never {
+  throw new FieldError(`The field namespace ${valueFault('NAMESPACE', '')}.`);
 }
 
 function readPutField(

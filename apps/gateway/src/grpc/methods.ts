@@ -4,9 +4,8 @@
  * declaration.
  */
 import {
-  checkEncodedTextGuards,
   type Consistency,
-  decodeMessage,
+  decodeRequest,
   encodeMessage,
   type MessageSchema,
   type OperationName,
@@ -52,7 +51,7 @@ export function unaryMethod(calls: Calls, name: OperationName): Endpoint<GrpcCal
   }
   if (name === 'List' || name === 'Transaction') {
     const request: MessageSchema<InputOf<typeof name>> = operationOf(name).request;
-    const decode = (message: Buffer) => decodeMessage(request, message);
+    const decode = (message: Buffer) => decodeRequest(request, message);
     return calls.endpoint('grpc', name, {
       decode: (call: GrpcCall) => call.read(decode),
       encode: (call, answer) => call.respond(answer.protobuf()),
@@ -75,11 +74,7 @@ function methodWithGenericCodec<Name extends DeclaredName>(
   name: Name,
 ): Endpoint<GrpcCall> {
   const { request, reply } = operationOf(name);
-  const decode = (message: Buffer) => {
-    const input = decodeMessage(request, message) as InputOf<Name>;
-    checkEncodedTextGuards(request, message);
-    return input;
-  };
+  const decode = (message: Buffer) => decodeRequest(request, message) as InputOf<Name>;
   return calls.endpoint('grpc', name, {
     decode: (call: GrpcCall) => call.read(decode),
     encode: (call, output) => call.respond(encodeMessage(reply, output as ReplyOf<Name>)),

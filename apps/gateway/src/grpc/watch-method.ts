@@ -2,7 +2,7 @@
  * The gRPC `Watch` method. Each revision is sent as one message, which is encoded once for all
  * watchers of a range.
  */
-import { decodeMessage, encodeMessage, streamOf } from '@kvstore/api';
+import { decodeRequest, encodeMessage, streamOf } from '@kvstore/api';
 import type { WatchedRevision } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
 import type { StreamCall, StreamHandler } from '@kvstore/grpc';
@@ -30,7 +30,7 @@ export function watchMethod({ calls, watches }: Service): StreamHandler {
     const caller = await calls.authenticateWatcher(sender.credentials);
     if (call.isEnded) return;
     if (isFailure(caller) && isOutage(caller)) return output.end(caller, undefined);
-    const watching = watches.watch('grpc', sender, decodeMessage(requestSchema, message), output);
+    const watching = watches.watch('grpc', sender, decodeRequest(requestSchema, message), output);
     call.onDrain = () => watching.resume();
     call.onEnd = () => watching.close();
   };

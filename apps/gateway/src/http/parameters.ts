@@ -52,9 +52,13 @@ export function refuseEmptyTime(): never {
 }
 
 export function booleanOf(query: Query, name: string): boolean {
-  const text = query.get(name);
-  if (text === undefined || text === 'false') return false;
-  if (text === 'true') return true;
+  return parseBoolean(query.get(name) ?? 'false', name);
+}
+
+/** Also reads what other languages print, such as `1` and `True`. */
+export function parseBoolean(text: string, name: string): boolean {
+  if (/^(false|0)$/i.test(text)) return false;
+  if (/^(true|1)$/i.test(text)) return true;
   return refuseParameter(`${name} must be true or false`);
 }
 

@@ -62,14 +62,26 @@ test.each([
   ['requests_per_second', 0],
   ['bytes_per_second', 0],
   ['watches', 0],
-])('%s is removed by clear, by null and by %j, and nothing else is', async (field, empty) => {
-  for (const change of [{ clear: [field] }, { [field]: null }, { [field]: empty }]) {
+])('%s is removed by clear, and nothing else is', async (field, empty) => {
+  for (const change of [{ clear: [field] }, { clear: [field], [field]: empty }]) {
     const user = (await userAfter(LIMITED, change)) as Record<string, unknown>;
     expect({ ...user, [field]: user[field] ?? empty }).toMatchObject({
       ...LIMITED,
       [field]: empty,
     });
   }
+});
+
+test('an empty list removes the roles', async () => {
+  expect((await userAfter(LIMITED, { roles: [] }))?.roles ?? []).toEqual([]);
+});
+
+test('null keeps every field', async () => {
+  const nulls = Object.fromEntries(Object.keys(LIMITED).map((field) => [field, null]));
+  expect(await userAfter(LIMITED, { ...nulls, watches: 77 })).toMatchObject({
+    ...LIMITED,
+    watches: 77,
+  });
 });
 
 const PREFIX = { namespace_prefix: 'app:' };
@@ -79,12 +91,12 @@ test.each<[readonly object[], readonly string[]]>([
   [[PREFIX], ['default']],
   [[{}, PREFIX], ['default']],
   [[{ namespaces: ['shop'] }, PREFIX], ['shop']],
-  [[PREFIX, { ...PREFIX, namespaces: [] }], ['default']],
-  [[PREFIX, { namespace_prefix: '' }], ['default']],
+  [[PREFIX, { clear: ['namespaces'] }], ['default']],
+  [[PREFIX, { clear: ['namespace_prefix'] }], ['default']],
   [[PREFIX, { namespaces: ['*'] }], []],
   // This is also how earlier releases stored a prefix without namespaces.
   [[EVERYWHERE, { auth_method: 'password', password: 'a new password' }], []],
-  [[EVERYWHERE, { ...PREFIX, namespaces: [] }], []],
+  [[EVERYWHERE, PREFIX], []],
   [[EVERYWHERE, { namespace_prefix: 'other:' }], ['default']],
 ])('after %j, the namespaces are %j', async ([first, ...others], namespaces) => {
   const user = await userAfter({ auth_method: 'jwt', ...first }, ...others);
@@ -127,7 +139,7 @@ test('racing changes of rate limits all take effect, and one is removed alone', 
   await Promise.all([set({ requests_per_second: 1 }), set({ bytes_per_second: 2 })]);
   expect(await stored()).toMatchObject([{ requests_per_second: 1, bytes_per_second: 2 }]);
   await expect(set({})).rejects.toThrow('list it in clear');
-  await set({ requests_per_second: 0 });
+  await set({ clear: ['requests_per_second'] });
   expect(await stored()).toEqual([{ namespace: 'batch', bytes_per_second: 2 }]);
   await set({ clear: ['bytes_per_second'] });
   expect(await stored()).toEqual([]);
@@ -143,6 +155,6 @@ test.each([
     await Promise.all([change({ keys: limit }), change({ bytes: limit })]);
     expect((await kv.call(get, id)).quota).toMatchObject({ keys: limit, bytes: limit });
   }
-  await Promise.all([change({ keys: null }), change({ clear: ['bytes'] })]);
+  await Promise.all([change({ clear: ['keys'] }), change({ clear: ['bytes'] })]);
   await expect(kv.call(get, id)).rejects.toMatchObject({ code: 'KEY_NOT_FOUND' });
 });

@@ -53,7 +53,7 @@ test('the store is administered while its namespaces are at their limits', async
   }
   await kv.call('QuotaSet', { namespace, keys: 100 });
   await kv.call('Compact', { revision: 1 });
-  await limit({ requests_per_second: 0 });
+  await limit({ clear: ['requests_per_second'] });
   expect(await kv.put('a', 'v')).toMatchObject({ version: 2 });
 });
 

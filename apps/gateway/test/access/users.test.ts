@@ -188,6 +188,9 @@ test('a namespace has limits for all of its clients, also without users', async 
   const statuses = await Promise.all(Array.from({ length: 20 }, () => put('batch')));
   expect(statuses).toContain(429);
   expect(await put('other')).toBe(201);
-  await open.call('LimitSet', { ...limit, requests_per_second: 0, bytes_per_second: 0 });
+  await open.call('LimitSet', {
+    namespace: 'batch',
+    clear: ['requests_per_second', 'bytes_per_second'],
+  });
   expect(await put('batch')).toBe(200);
 });

@@ -180,7 +180,9 @@ const questions: Readonly<Record<string, (request: Fields) => Question | undefin
   }),
   Patch: ({ patch, ...request }) => ({
     ...mutation('patch', 'PatchInput', PUT)(request),
-    variables: { input: { ...camelCase(request), patch: JSON.parse(patch as string) as unknown } },
+    variables: {
+      input: { ...camelCase(withTtlWord(request)), patch: JSON.parse(patch as string) as unknown },
+    },
   }),
   SetTtl: mutation('setTtl', 'SetTtlInput', PUT),
   DeleteRange: mutation('deleteRange', 'DeleteRangeInput', 'deleted revision steps'),
@@ -275,7 +277,10 @@ function inputOf(value: unknown): unknown {
   if ('time_ms' in value) return camelCase(value);
   const { value: text, tags, conditions, ...fields } = value as Fields;
   const isWritten = 'key' in fields && !['DELETE', 'GET', 'ADD'].includes(String(fields['type']));
-  const inner = Object.entries(camelCase(fields)).map(([name, each]) => [name, inputOf(each)]);
+  const inner = Object.entries(camelCase(withTtlWord(fields))).map(([name, each]) => [
+    name,
+    inputOf(each),
+  ]);
   return {
     ...Object.fromEntries(inner),
     ...(isWritten && !('ttl_seconds' in fields && text === undefined) && { text: text ?? '' }),
@@ -310,6 +315,13 @@ export async function askInGraphql(
   if (code !== 'OK')
     return { code, detail: errors[0]?.message ?? '', reason: errors[0]?.extensions['reason'] };
   return { reply: snakeCase(reply(data as Fields)) as Fields };
+}
+
+/** GraphQL refuses 0 as the time to live of a key. An operation of a transaction just leaves it out. */
+function withTtlWord(fields: Fields): Fields {
+  const { ttl_seconds: ttl, ...others } = fields;
+  if (ttl !== 0 || !('key' in fields)) return fields;
+  return 'type' in fields ? others : { ...others, remove_ttl: true };
 }
 
 function camelCase(fields: Fields): Fields {

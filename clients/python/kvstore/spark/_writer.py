@@ -12,6 +12,7 @@ from pyspark.sql.types import Row, StructType
 
 from .._batch import run_batch
 from .._bulk_write import batches
+from .._checks import NOT_GIVEN
 from .._client import KvClient, put_alone
 from .._entry import SMALL_MAX, encode_value, put_fields, value_fields
 from .._errors import KvError, detail_of, invalid
@@ -74,7 +75,7 @@ def _batch_items(kv: KvClient, rows: Iterator[Row]) -> Iterator[dict[str, Any]]:
             data, kind = encode_value(value, kind)
             if len(data) > SMALL_MAX:
                 headers = {'content-type': kind, **({'content-encoding': coding} if coding else {})}
-                put_alone(kv._api, key, data, headers, ttl, tags, None, None)
+                put_alone(kv._api, key, data, headers, ttl, tags, NOT_GIVEN, None)
             else:
                 fields = {**value_fields(data), **put_fields(ttl, tags, None)}
                 yield {'key': key, 'content_type': kind, 'content_encoding': coding or '', **fields}

@@ -146,8 +146,8 @@ export class CallContext {
   /** Checks and builds the request now, because the caller may change its fields while it waits. */
   #prepare<Name extends OperationName>(name: Name, request: RequestOf<Name>, options: CallOptions) {
     checkOptions(options, CALL_RULES);
+    checkGuards(name, request);
     const call = buildHttpCall(name, request, { namespace: this.namespace });
-    if (call.isWrite) checkGuards(name, request);
     if (name === 'Put' || name === 'Transaction') this.#checkPuts(name, request);
     const given = callOptionsOf(options);
     return (credentials = this.credentials, callOptions = given) =>

@@ -20,7 +20,7 @@ import type {
 import { JSON_TYPE } from '../gen/value-kind.ts';
 import type { Answer } from '../http/fetch.ts';
 import { buildHttpCall, isDotSegment } from '../http/operation-call.ts';
-import { checkInteger, checkName, checkOptions } from '../model/checks.ts';
+import { checkInteger, checkName, checkOptions, givenOptions } from '../model/checks.ts';
 import { millisecondsOf, wholeSeconds } from '../model/duration.ts';
 import { Entry, type JsonEntry } from '../model/entry.ts';
 import { errorFromProblem, KvError, type Problem } from '../model/errors.ts';
@@ -171,11 +171,11 @@ export type StringForm = 'text' | 'text-or-json';
 export function buildPutItem(
   target: NamespacedKey,
   value: unknown,
-  options: PutOptions,
+  written: PutOptions,
   strings: StringForm = 'text',
 ): WriteItem {
   checkName(target.key, 'the key');
-  checkOptions(options, PUT_RULES);
+  const options = givenOptions(written, PUT_RULES);
   const encoded = encodeValue(value, options.contentType);
   const { ttl, tags, contentEncoding } = options;
   const keepsTtl = ttl === 'keep';
@@ -249,9 +249,9 @@ export function buildPutItem(
   };
 }
 
-export function buildDeleteItem(target: NamespacedKey, options: DeleteOptions): WriteItem {
+export function buildDeleteItem(target: NamespacedKey, written: DeleteOptions): WriteItem {
   checkName(target.key, 'the key');
-  checkOptions(options, WRITE_RULES);
+  const options = givenOptions(written, WRITE_RULES);
   const idempotency = idempotencyField(options);
   const message = messageField(options);
   const conditions = conditionsOf(options);
@@ -286,11 +286,11 @@ export function buildDeleteItem(target: NamespacedKey, options: DeleteOptions): 
 export function buildIncrementItem(
   target: NamespacedKey,
   by: number,
-  options: IncrementOptions,
+  written: IncrementOptions,
 ): WriteItem {
   checkName(target.key, 'the key');
   checkInteger(by, 'the amount');
-  checkOptions(options, INCREMENT_RULES);
+  const options = givenOptions(written, INCREMENT_RULES);
   const { ttl = 'keep' } = options;
   const operation = {
     type: 'add',
@@ -353,7 +353,7 @@ function baseWriteOf(target: NamespacedKey, options: MessageOptions) {
   return {
     ...target,
     scope: writeScopeOf(target, options),
-    message: options.message,
+    message: options.message ?? undefined,
     needsOwnRequest: false,
     options: callOptionsOf(options),
   };

@@ -69,7 +69,7 @@ class TransactCall<Result> {
     this.#host = host;
     this.#work = work;
     this.#options = callOptionsOf(options);
-    this.#message = options.message;
+    this.#message = options.message ?? undefined;
     this.#job = job;
     this.#turns = new KeyTurns(host.context);
     const { timeout } = options;

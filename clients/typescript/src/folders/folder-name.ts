@@ -16,14 +16,16 @@ export function folderPrefix(name: string): string {
 
 /** Refuses a user's new key prefix that would also open the neighbours of its folder. */
 export function checkGrantedPrefix(prefix: string): void {
-  if (folderPrefix(prefix) !== prefix) refuse(prefix, folderPrefix(prefix), `${prefix}2`);
+  if (folderPrefix(prefix) !== prefix) refuse(prefix);
 }
 
 /** Refuses a delete that would reach both into a folder and beyond it. */
 export async function checkDeletedPrefix(kv: KvClient, prefix: string): Promise<void> {
-  const reach = await reachOf(kv, prefix);
-  if (reach?.folder !== undefined && reach.outsider !== undefined)
-    refuse(prefix, reach.folder, reach.outsider);
+  if (folderPrefix(prefix) === prefix) return;
+  const folder = await storedFolder(kv, prefix);
+  if (folder === undefined) return;
+  const outsider = await keyOutside(kv, prefix, folder);
+  if (outsider !== undefined) refuse(prefix, folder, outsider);
 }
 
 /**
@@ -31,40 +33,39 @@ export async function checkDeletedPrefix(kv: KvClient, prefix: string): Promise<
  * backup, so any such key counts, unless the prefix names just that key.
  */
 export async function checkReplacedPrefix(kv: KvClient, prefix: string): Promise<void> {
-  const { folder, outsider } = (await reachOf(kv, prefix)) ?? {};
-  if (outsider !== undefined && (folder !== undefined || outsider !== prefix))
-    refuse(prefix, folder ?? folderPrefix(prefix), outsider);
+  if (folderPrefix(prefix) === prefix) return;
+  const stored = await storedFolder(kv, prefix);
+  const folder = stored ?? folderPrefix(prefix);
+  const outsider = await keyOutside(kv, prefix, folder);
+  const isOneKey = stored === undefined && outsider === prefix;
+  if (outsider !== undefined && !isOneKey) refuse(prefix, folder, outsider);
 }
 
-interface Reach {
-  /** The folder of that name, if it has keys. */
-  readonly folder: string | undefined;
-  /** A key that has the prefix and is not in the folder. */
-  readonly outsider: string | undefined;
+/** The folder of that name, if it has keys. */
+async function storedFolder(kv: KvClient, name: string): Promise<string | undefined> {
+  for (const separator of SEPARATORS) {
+    if ((await keyAtEnd(kv, name, separator, false)) !== undefined) return name + separator;
+  }
+  return undefined;
 }
 
-/** Returns undefined for a prefix that has only one reading. */
-async function reachOf(kv: KvClient, prefix: string): Promise<Reach | undefined> {
-  if (folderPrefix(prefix) === prefix) return undefined;
-  const endOf = async (range: string, reverse = false) =>
-    (await kv.keysPage(range, { limit: 1, reverse })).items[0];
-  const folders = SEPARATORS.map((separator) => prefix + separator);
-  const [last, first, ...insiders] = await Promise.all([
-    endOf(prefix, true),
-    endOf(prefix),
-    ...folders.map((folder) => endOf(folder)),
-  ]).catch((error: unknown) => {
+/** A folder is a contiguous range, so if any key is outside of it, the last or the first one is. */
+async function keyOutside(kv: KvClient, name: string, folder: string): Promise<string | undefined> {
+  const ends = [await keyAtEnd(kv, name, '', true), await keyAtEnd(kv, name, '', false)];
+  return ends.find((key) => key !== undefined && !key.startsWith(folder));
+}
+
+async function keyAtEnd(kv: KvClient, name: string, separator: string, reverse: boolean) {
+  try {
+    return (await kv.keysPage(name + separator, { limit: 1, reverse })).items[0];
+  } catch (error) {
     // Whoever may not list the keys has to say which reading is meant.
-    if (KvError.is(error, 'PERMISSION_DENIED')) refuse(prefix, folderPrefix(prefix), `${prefix}2`);
+    if (KvError.is(error, 'PERMISSION_DENIED')) refuse(name);
     throw error;
-  });
-  const folder = folders.find((_, at) => insiders[at] !== undefined);
-  // A folder is a contiguous range, so if any key is outside of it, the first or the last one is.
-  const outsider = [last, first].find((key) => folder === undefined || !key?.startsWith(folder));
-  return { folder, outsider };
+  }
 }
 
-function refuse(prefix: string, folder: string, outsider: string): never {
+function refuse(prefix: string, folder = folderPrefix(prefix), outsider = `${prefix}2`): never {
   throw invalid(
     `${prefix} can mean the folder ${folder}, or all keys that begin with ${prefix}, such as ${outsider}. Nothing was changed. Write ${folder} for the folder, or run the command with --literal for all of them`,
   );

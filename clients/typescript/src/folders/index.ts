@@ -5,6 +5,12 @@
 export { commitPlan } from './commit.ts';
 export { type Content, loadContent } from './content.ts';
 export {
+  checkDeletedPrefix,
+  checkGrantedPrefix,
+  checkReplacedPrefix,
+  folderPrefix,
+} from './folder-name.ts';
+export {
   type FolderChange,
   type FolderPlan,
   planFolder,

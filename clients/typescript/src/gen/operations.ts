@@ -1580,7 +1580,7 @@ export interface QuotaSetRequest {
   readonly keys?: number;
   /** The maximum total size of keys and values, in bytes. Default: unchanged. */
   readonly bytes?: number;
-  /** The limits to remove: "keys", "bytes". In JSON, null does the same. A quota with no limit left is deleted. */
+  /** The limits to remove: "keys", "bytes". A quota with no limit left is deleted. */
   readonly clear?: readonly string[];
 }
 
@@ -1653,7 +1653,7 @@ export interface FolderQuotaSetRequest {
   readonly keys?: number;
   /** The maximum total size of the keys, values and tags in a folder, in bytes. Default: unchanged. */
   readonly bytes?: number;
-  /** The limits to remove: "keys", "bytes". In JSON, null does the same. A quota with no limit left is deleted. */
+  /** The limits to remove: "keys", "bytes". A quota with no limit left is deleted. */
   readonly clear?: readonly string[];
 }
 
@@ -2800,7 +2800,7 @@ export interface BackupVerifyAllResponse {
 export interface RestoreRequest {
   /** The time to restore to, such as "2026-12-23T02:00:00Z". Set at most one of `time`, `revision` and `backup`. */
   readonly time?: string;
-  /** The revision of the backed-up cluster to restore to. 0 means not set. */
+  /** The revision of the backed-up cluster to restore to. */
   readonly revision?: number;
   /** The id of a backup to restore, without the writes made after it. */
   readonly backup?: string;
@@ -3019,7 +3019,7 @@ export interface LimitSetRequest {
   readonly requests_per_second?: number;
   /** The maximum bytes of values written to the namespace per second, at each gateway. Default: unchanged. */
   readonly bytes_per_second?: number;
-  /** The limits to remove: "requests_per_second", "bytes_per_second". In JSON, 0 or null does the same. */
+  /** The limits to remove: "requests_per_second", "bytes_per_second". */
   readonly clear?: readonly string[];
 }
 
@@ -3055,8 +3055,7 @@ export interface UserSetRequest {
   readonly password?: string;
   /**
    * The fields to remove: "roles", "namespace_prefix", "namespaces", "requests_per_second", "bytes_per_second",
-   * "watches". In JSON, null, 0 or an empty value does the same. Without its namespaces, a user with a key prefix is
-   * restricted to "default".
+   * "watches". Without its namespaces, a user with a key prefix is restricted to "default".
    */
   readonly clear?: readonly string[];
   /**

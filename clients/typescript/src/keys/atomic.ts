@@ -14,6 +14,7 @@ import {
   checkMembers,
   checkName,
   checkOptions,
+  givenOptions,
   describeValue,
   invalid,
   rule,
@@ -191,8 +192,7 @@ export class Atomic {
   add(key: string, by = 1, options: Pick<PutOptions, 'ttl'> = {}): this {
     checkName(key, 'the key');
     checkInteger(by, 'the amount');
-    checkOptions(options, { ttl: checkTtlOrKeep });
-    const { ttl = 'keep' } = options;
+    const { ttl = 'keep' } = givenOptions(options, { ttl: checkTtlOrKeep });
     this.#operations.push({
       type: 'add',
       key,
@@ -321,8 +321,8 @@ export function putOperation(
   options: ContentOptions = {},
 ): TransactionOperation {
   checkName(key, 'the key');
-  checkOptions(options, SET_RULES);
-  const { ttl, contentType, contentEncoding, tags } = options;
+  const given = givenOptions(options, SET_RULES);
+  const { ttl, contentType, contentEncoding, tags } = given;
   const encoded = encodeValue(value, contentType);
   return {
     type: 'put',
@@ -334,7 +334,7 @@ export function putOperation(
       ? { keep_ttl: true }
       : ttl !== undefined && { ttl_seconds: wholeSeconds(ttl) }),
     ...(tags && { tags: { ...tags } }),
-    ...leaseField(options),
+    ...leaseField(given),
   };
 }
 

@@ -1,7 +1,7 @@
 /** `kv.update`: a read and a conditional write, which are repeated until no other write comes between them. */
 import type { CallContext } from '../calls/call-context.ts';
 import { buildGetItem, buildPutItem, type StringForm } from '../calls/single-keys.ts';
-import { checkFunction, checkOptions } from '../model/checks.ts';
+import { checkFunction, givenOptions } from '../model/checks.ts';
 import { ConflictBackoff, isLostRace } from '../model/conflicts.ts';
 import type { Entry } from '../model/entry.ts';
 import {
@@ -50,8 +50,7 @@ function readAndWrite<Value>(
   strings: StringForm | undefined,
 ): Promise<Written | undefined> {
   checkFunction(change, 'change');
-  checkOptions(options, UPDATE_RULES);
-  const given = { ...options };
+  const given = { ...givenOptions(options, UPDATE_RULES) };
   const target = context.targetOf(key);
   const read = buildGetItem(target, callOptionsOf(given));
   const { pipeline, credentials } = context;

@@ -11,7 +11,7 @@ import {
   type WriteItem,
 } from '../calls/single-keys.ts';
 import { SequencedWrite } from '../calls/write-sequences.ts';
-import { checkName, checkOptions, invalid, rule } from '../model/checks.ts';
+import { checkName, checkOptions, givenOptions, invalid, rule } from '../model/checks.ts';
 import { type Duration, wholeSeconds } from '../model/duration.ts';
 import { checkGuards } from '../model/guards.ts';
 import {
@@ -55,8 +55,7 @@ export function putLater(
 ): Promise<Written> {
   // Avoid an unhandled rejection if the value fails before it is awaited.
   value.catch(() => undefined);
-  checkOptions(options, PUT_RULES);
-  const given = { ...options };
+  const given = { ...givenOptions(options, PUT_RULES) };
   const { pipeline, credentials } = context;
   const steps = async (position: QueuePosition) => {
     const resolved = await position.holdDuring(value);
@@ -77,10 +76,10 @@ export async function putStream(
 ): Promise<Written> {
   checkName(key, 'the key');
   checkSource(source, 'the source');
-  checkOptions(options, PUT_RULES);
+  const given = givenOptions(options, PUT_RULES);
   const type = 'type' in source ? source.type : '';
-  const contentType = options.contentType || type;
-  return putLater(context, key, readAllBytes(source), { ...options, contentType });
+  const contentType = given.contentType || type;
+  return putLater(context, key, readAllBytes(source), { ...given, contentType });
 }
 
 export function deleteKey(
@@ -133,7 +132,7 @@ export async function expire(
   // Reject 0 as ambiguous, because other stores delete the key in that case.
   if (ttl !== null && ttl_seconds === 0) {
     throw invalid(
-      `${ttl} is not a valid time to live here: remove the expiry (null, or none on the command line), or delete the key`,
+      '0 is not a valid time to live here: remove the expiry (null, or none on the command line), or delete the key',
     );
   }
   const merging: Merging = { key, scope: `expire ${ttl_seconds} ${options.message ?? ''}` };

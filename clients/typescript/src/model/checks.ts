@@ -107,6 +107,21 @@ export function checkOptions(options: unknown, rules: Rules): void {
   checkMembers(options, 'options', rules);
 }
 
+type WithoutNulls<Options> = { [Name in keyof Options]: Exclude<Options[Name], null> };
+
+/** Checks the options of a write, and returns those that are given: null is not, unless it is a guard. */
+export function givenOptions<Options extends object>(
+  options: Options,
+  rules: Rules,
+): WithoutNulls<Options> {
+  let given = options;
+  for (const name in options) {
+    if (options[name] === null && !rules[name]?.isGuard) given = { ...given, [name]: undefined };
+  }
+  checkOptions(given, rules);
+  return given as WithoutNulls<Options>;
+}
+
 /** Rejects a member without a rule. An undefined member counts as absent, unless it is a guard. */
 export function checkMembers(members: unknown, name: string, rules: Rules): void {
   checkObject(members, name);

@@ -38,7 +38,7 @@ export interface WriteConditions {
 /** Options that every write of keys accepts. */
 export interface MessageOptions extends CallOptions {
   /** The reason for the write, at most 1,024 bytes. It is stored with the revision, and shown in history. */
-  readonly message?: string | undefined;
+  readonly message?: string | null | undefined;
 }
 
 export interface WriteOptions extends MessageOptions, WriteConditions {
@@ -63,7 +63,7 @@ export interface SetOptions {
 
 export interface PutOptions extends WriteOptions, Omit<SetOptions, 'ttl'> {
   /** The time to live. `keep` preserves the key's current expiry. If absent or 0, the key does not expire. */
-  readonly ttl?: Duration | 'keep';
+  readonly ttl?: Duration | 'keep' | null;
 }
 
 export type DeleteOptions = WriteOptions;
@@ -73,7 +73,7 @@ export interface IncrementOptions extends MessageOptions {
    * The time to live of a key that the increment creates. An existing key always keeps its expiry,
    * so passing `keep` is the same as omitting this option.
    */
-  readonly ttl?: Duration | 'keep';
+  readonly ttl?: Duration | 'keep' | null;
 }
 
 export interface ReadOptions extends CallOptions {
@@ -146,6 +146,7 @@ export const LIST_RULES: Rules = {
 const MESSAGE_BYTES_MAX = 1_024;
 
 function checkMessage(message: unknown, name: string): void {
+  if (message === null) return;
   checkText(message, name);
   const { length } = new TextEncoder().encode(message as string);
   if (length > MESSAGE_BYTES_MAX)
@@ -174,7 +175,7 @@ const CONTENT_RULES: Rules = {
 };
 
 export function checkTtlOrKeep(ttl: unknown, name: string): void {
-  if (ttl !== 'keep') checkDuration(ttl, name);
+  if (ttl !== 'keep' && ttl !== null) checkDuration(ttl, name);
 }
 
 export const PUT_RULES: Rules = {

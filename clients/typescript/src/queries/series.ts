@@ -229,7 +229,6 @@ export class Series {
     options: CallOptions = {},
   ): Promise<{ readonly deleted: number; readonly revision: number }> {
     checkMembers(range, 'the range', RANGE_RULES);
-    checkGuards('SeriesDelete', range);
     checkOptions(options, CALL_RULES);
     const { from, to } = range;
     const request = {
@@ -237,6 +236,8 @@ export class Series {
       ...(from !== undefined && { from: boundOf(from) }),
       ...(to !== undefined && { to: boundOf(to) }),
     };
+    // `request` lacks the bounds that are undefined.
+    checkGuards('SeriesDelete', { ...range, ...request });
     const { deleted = 0, revision = 0 } = await this.#kv.call('SeriesDelete', request, options);
     return { deleted, revision };
   }

@@ -5,8 +5,6 @@
 export { hasNames } from './defaults.ts';
 export type { Draft } from './draft.ts';
 export { writeEntryFields, writeEntryJson, writeKeyFields, writeKeyJson } from './entry-writers.ts';
-export { CLEARABLE_FIELDS } from './clearable-fields.ts';
-export { checkEncodedTextGuards, checkTextGuards } from './empty-guards.ts';
 export { FieldError } from './field-error.ts';
 export { declarationTexts } from './gen/comments.ts';
 export { fileDescriptors, standardDescriptors } from './gen/descriptors.ts';
@@ -23,6 +21,8 @@ export {
 } from './json/json-pieces.ts';
 export { isoTime } from './json/iso-time.ts';
 export { type Literal, literal } from './literal.ts';
+export { clearableFields } from './marked-fields.ts';
+export { blankOf, type Mark, requestFault, valueFault } from './marks.ts';
 export { JSON_CONTENT_TYPE, storedJson, takesJsonValue } from './json/json-value.ts';
 export { JsonSource } from './json/json-source.ts';
 export {
@@ -40,7 +40,7 @@ export {
 } from './json/parse-json.ts';
 export type { ValueForm } from './json/value-form.ts';
 export { enumChoices, enumValue, numberRange } from './json/values.ts';
-export { decodeMessage, newMessage } from './protobuf/decode-message.ts';
+export { decodeMessage, decodeRequest, newMessage } from './protobuf/decode-message.ts';
 export { encodeMessage } from './protobuf/encode-message.ts';
 export { ProtoReader, WireType } from './protobuf/proto-reader.ts';
 export { ProtoWriter } from './protobuf/proto-writer.ts';

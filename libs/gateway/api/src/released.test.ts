@@ -23,7 +23,9 @@ function declared(source: string): readonly string[] {
     if (each instanceof protobuf.Enum) {
       return Object.entries(each.values).map(([name, number]) => `${each.name} ${number} ${name}`);
     }
-    return (each as protobuf.Type).fieldsArray.map(
+    // The declaration of an option has no fields.
+    if (!(each instanceof protobuf.Type)) return [];
+    return each.fieldsArray.map(
       (field) => `${each.name} ${field.id} ${typeOf(field)} ${field.name}`,
     );
   });

@@ -2,6 +2,7 @@
  * The types that describe messages and operations. `gen/operations.ts` holds the descriptions, and
  * the codecs read them.
  */
+import type { Mark, Marks } from './marks.ts';
 
 /**
  * A `time` is a google.protobuf.Timestamp, which handlers see as milliseconds since 1970. A
@@ -31,6 +32,7 @@ export interface FieldSchema {
    *   - `map`: maps strings to strings.
    */
   readonly rule: 'one' | 'required' | 'optional' | 'list' | 'map';
+  readonly mark?: Mark | undefined;
 }
 
 /** `M`: the message as handlers see it. */
@@ -41,6 +43,7 @@ export interface MessageSchema<M = unknown> {
   readonly fields: readonly FieldSchema[];
   readonly byNumber: ReadonlyMap<number, FieldSchema>;
   readonly byName: ReadonlyMap<string, FieldSchema>;
+  readonly marks: Marks;
   /** Whether any field has the type `bytes`. In JSON, such a message also accepts the field `encoding`. */
   readonly hasBytes: boolean;
   /**
@@ -102,22 +105,36 @@ export function enumeration(name: string, values: Readonly<Record<string, number
   return { is: 'enum', name, numbers: new Map(entries), names };
 }
 
-/** The name, number, type and rule of a field. */
-type FieldRow = readonly [string, number, FieldSchema['type'], FieldSchema['rule']];
+/** The name, number, type, rule and mark of a field. */
+type FieldRow = readonly [string, number, FieldSchema['type'], FieldSchema['rule'], Mark?];
 
 export function message(
   name: string,
   rows: readonly FieldRow[],
   create?: () => object,
 ): MessageSchema {
-  const fields = rows.map(([field, number, type, rule]) => ({ name: field, number, type, rule }));
+  const fields = rows.map(([field, number, type, rule, mark]) => ({
+    name: field,
+    number,
+    type,
+    rule,
+    mark,
+  }));
   return {
     is: 'message',
     name,
     fields,
     byNumber: new Map(fields.map((field) => [field.number, field])),
     byName: new Map(fields.map((field) => [field.name, field])),
+    marks: marksOf(fields),
     hasBytes: fields.some((field) => field.type === 'bytes'),
     create,
   };
+}
+
+function marksOf(fields: readonly FieldSchema[]): Marks {
+  return fields.flatMap(({ name, mark, type }) => {
+    const members = typeof type === 'object' && type.is === 'message' ? type.marks : [];
+    return mark !== undefined || members.length > 0 ? { name, mark, members } : [];
+  });
 }

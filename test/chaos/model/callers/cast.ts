@@ -80,7 +80,7 @@ function plainWire(
   const turn = PEOPLE.indexOf(person);
   if (protocol !== 'grpc') {
     const http = new Http(httpAddresses, authorization, turn);
-    return protocol === 'rest' ? new RestWire(http) : new GraphqlWire(http);
+    return protocol === 'rest' ? new RestWire(http) : new GraphqlWire(http, options.scene.version);
   }
   const { certificate } = logins.credentials[person];
   const security = logins.ca

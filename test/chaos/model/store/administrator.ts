@@ -122,7 +122,9 @@ export class Administrator {
     const clear = ['requests_per_second', 'bytes_per_second'];
     if (limits === 'rate') await this.insist('LimitSet', { ...NAMESPACE, clear });
     if (limits !== 'quota') return;
-    await this.#race('QuotaSet', NAMESPACE, { keys: null, bytes: null });
+    await Promise.all(
+      ['keys', 'bytes'].map((limit) => this.insist('QuotaSet', { ...NAMESPACE, clear: [limit] })),
+    );
     await this.insist('FolderQuotaDelete', FOLDERS);
   }
 

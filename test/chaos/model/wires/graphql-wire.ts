@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { OperationName, ReplyOf, RequestOf } from '@kvstore/client';
 import { buildSchema, OperationTypeNode } from 'graphql';
+import { lt } from 'semver';
 import { root } from '../../../support/node-process.ts';
 import { GRAPHQL_FIELDS, type GraphqlField, WATCH_FIELD } from './graphql-fields.ts';
 import { errorOf, type Http, type HttpRequest } from './http.ts';
@@ -30,14 +31,18 @@ const NO_ARGUMENTS = ['count_only', 'keys_only', 'with_total', 'progress_ms'];
 
 export class GraphqlWire implements Wire {
   readonly #http: Http;
+  readonly #version: string;
 
-  constructor(http: Http) {
+  constructor(http: Http, version: string) {
     this.#http = http;
+    this.#version = version;
   }
 
   async call<Name extends OperationName>(name: Name, request: RequestOf<Name>, timeoutMs: number) {
     const field = GRAPHQL_FIELDS[name];
-    if (field === undefined) return new RestWire(this.#http).call(name, request, timeoutMs);
+    const needsRemoveTtl = (request as Fields)['ttl_seconds'] === 0;
+    if (field === undefined || (needsRemoveTtl && lt(this.#version, '0.8.0')))
+      return new RestWire(this.#http).call(name, request, timeoutMs);
     const { text } = await this.#http.send(requestOf(field, request as Fields), timeoutMs);
     return replyOf(field, JSON.parse(text) as Fields) as ReplyOf<Name>;
   }
@@ -83,6 +88,7 @@ function toArgument(name: string, value: unknown): [string, unknown] {
     if (name === 'patch') return [name, JSON.parse(value)];
     if (ENUM_FIELDS.has(name)) return [name, value.toUpperCase()];
   }
+  if (name === 'ttl_seconds' && value === 0) return ['removeTtl', true];
   // An operation of a transaction has one set of conditions, and not a list.
   if (name === 'conditions' && Array.isArray(value)) return [name, value[0]];
   const camelCase = name.replaceAll(/_(.)/g, (_all, letter: string) => letter.toUpperCase());

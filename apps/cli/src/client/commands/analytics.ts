@@ -89,7 +89,7 @@ const top: ClientCommand = {
   options: { limit: { value: 'N', text: `rows: ${ROWS_DEFAULT} by default, at most 100` } },
   async run(session, given) {
     const limit = given.number('limit', 1) ?? ROWS_DEFAULT;
-    const request = { limit, only_namespace: session.chosenNamespace ?? '' };
+    const request = { limit, only_namespace: session.chosenNamespace ?? '*' };
     await session.refuseUnrelatedEndpoints();
     const clients = session.clientOfEachEndpoint();
     const results = await Promise.allSettled(clients.map(([, kv]) => kv.call('HotKeys', request)));

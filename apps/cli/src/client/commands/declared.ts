@@ -4,13 +4,7 @@
  * become positional arguments, and the others become options, except those that the client sets
  * itself. The help text comes from the comments on the operation's declaration in `proto/`.
  */
-import {
-  CLEARABLE_FIELDS,
-  enumChoices,
-  type FieldSchema,
-  type Operation,
-  operationOf,
-} from '@kvstore/api';
+import { enumChoices, type FieldSchema, type Operation, operationOf } from '@kvstore/api';
 import type { OperationName } from '@kvstore/client';
 import { type Option, UsageError, parseWholeNumber } from '@kvstore/config';
 import { notice } from '../../terminal.ts';
@@ -35,9 +29,6 @@ export function commandNameOf(operation: ApiOperation): string {
 
 /** Fields that the client sets itself. */
 const CLIENT_SET_FIELDS = ['namespace', 'idempotency_key', 'clear'];
-
-/** Numbers for which `none` stands for 0, which means no limit. */
-const LIMIT_FIELDS: readonly string[] = CLEARABLE_FIELDS.SetRetentionRequest;
 
 export function generateCommand(name: OperationName): ClientCommand {
   const { request, routes } = operationOf(name) as Operation;
@@ -132,6 +123,6 @@ async function parseFieldValues(field: FieldSchema, texts: readonly string[]): P
   if (typeof type === 'object' && type.is === 'message')
     return { [name]: await readObject(text, placeholderOf(field)) };
   if (typeof type === 'object' || type === 'text') return { [name]: text };
-  if (text === 'none' && LIMIT_FIELDS.includes(name)) return { [name]: 0 };
+  if (text === 'none' && field.mark === 'REMOVABLE') return { [name]: 0 };
   return { [name]: parseWholeNumber(text, placeholderOf(field)) };
 }

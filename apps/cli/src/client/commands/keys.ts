@@ -8,9 +8,11 @@ import {
 } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import type { Entry, PutOptions, WriteConditions } from '@kvstore/client';
+import { checkDeletedPrefix } from '@kvstore/client/folders';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
+import { isLiteral, LITERAL_OPTION } from '../literal-option.ts';
 import { MESSAGE_OPTION, messageOf } from '../message-option.ts';
 import type { Row } from '../output.ts';
 import { failAfter, throwIfAnyFailed } from '../partial-failure.ts';
@@ -247,12 +249,15 @@ const del: ClientCommand = {
       text: 'KEY is a prefix: all keys that begin with it',
       excludes: ['strict', ...Object.keys(CONDITIONS)],
     },
+    ...LITERAL_OPTION,
     strict: { text: 'a missing key is an error' },
     ...CONDITIONS,
     ...MESSAGE_OPTION,
   },
   async run({ kv, output }, given) {
+    const isSettled = isLiteral(given, 'prefix');
     if (given.has('prefix')) {
+      if (!isSettled) for (const prefix of given.words) await checkDeletedPrefix(kv, prefix);
       for (const [i, prefix] of given.words.entries()) {
         const deleted = await kv
           .deleteRange({ prefix }, messageOf(given))

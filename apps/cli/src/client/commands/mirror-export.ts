@@ -13,7 +13,7 @@ import type { Row } from '../output.ts';
 type Change = NonNullable<ReplyOf<'Changes'>['changes']>[number];
 
 /** A region's lost writes are those of the whole store, whatever namespace the client has. */
-const ALL_NAMESPACES = { only_namespace: '' } as const;
+const ALL_NAMESPACES = { only_namespace: '*' } as const;
 
 /**
  * Yields the changes from revision `from` on. As its cursor (`after`), the feed accepts a revision,

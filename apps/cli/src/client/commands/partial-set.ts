@@ -1,5 +1,6 @@
 /** What the `set` commands share that change only the fields that they name. */
-import { type Arguments, conflictingOptionsError } from '@kvstore/config';
+import { operationOf, type OperationName, requestFault } from '@kvstore/api';
+import { type Arguments, conflictingOptionsError, UsageError } from '@kvstore/config';
 
 /** The value of an option that removes a limit. */
 const NONE = 'none';
@@ -11,6 +12,7 @@ type Parse = (option: string) => unknown;
  * option, and to the parser of that option.
  */
 export function namedFields(
+  operation: OperationName,
   given: Arguments,
   fields: Readonly<Record<string, readonly [option: string, parse: Parse]>>,
 ): { readonly clear: string[] } {
@@ -22,6 +24,10 @@ export function namedFields(
     if (!texts.includes(NONE)) values[field] = parse(option);
     else if (texts.length === 1) clear.push(field);
     else throw conflictingOptionsError(`--${option} ${NONE}`, `another --${option}`);
+    if (requestFault(operationOf(operation).request.marks, values) !== undefined)
+      throw new UsageError(
+        `--${option} ${texts.join(' ')} would limit nothing: give it a value above 0, or ${NONE} to remove the limit`,
+      );
   }
   return { ...values, clear };
 }

@@ -32,7 +32,7 @@ const set: ClientCommand = {
     }
     const request = {
       namespace: namespaceArgument(session, given),
-      ...namedFields(given, {
+      ...namedFields('QuotaSet', given, {
         keys: ['keys', (option) => given.number(option)],
         bytes: ['bytes', (option) => parseSize(given.text(option) ?? '', '--bytes')],
       }),

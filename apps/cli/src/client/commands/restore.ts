@@ -1,12 +1,14 @@
 /** Restores from a backup. The backup service does the work, and the command polls for the result. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvError, type ReplyOf } from '@kvstore/client';
+import { checkReplacedPrefix } from '@kvstore/client/folders';
 import { type Arguments, UsageError } from '@kvstore/config';
 import { sizeText } from '@kvstore/std';
 import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';
 import { STORE_WIDE_NAMESPACE_HELP, type ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
+import { isLiteral, LITERAL_OPTION } from '../literal-option.ts';
 import { failAfter } from '../partial-failure.ts';
 import { Progress } from '../progress.ts';
 import type { Session } from '../session.ts';
@@ -37,6 +39,7 @@ export const restore: ClientCommand = {
     revision: { value: 'N', text: 'as of this revision', excludes: ['backup'] },
     backup: { value: 'ID', text: 'as of this backup' },
     prefix: { value: 'TEXT', text: 'only keys with this prefix' },
+    ...LITERAL_OPTION,
     all: { text: 'all namespaces; needed to --replace everything', excludes: ['prefix'] },
     from: { value: 'CLUSTER', text: 'id or name of the old cluster, if there are several' },
     replace: {
@@ -56,6 +59,8 @@ export const restore: ClientCommand = {
   async run(session, args) {
     const isDryRun = args.has('dry-run');
     const request = requestOf(args, session.chosenNamespace);
+    if (!isLiteral(args, 'prefix', 'replace') && request.replace)
+      await checkReplacedPrefix(session.kv, request.prefix ?? '');
     const { restore: initialState } = await session.kv
       .call(isDryRun ? 'RestorePreview' : 'Restore', request)
       .catch(rethrowRefusal);
@@ -121,12 +126,12 @@ function rethrowRefusal(error: unknown): never {
 }
 
 function requestOf(args: Arguments, chosenNamespace: string | undefined) {
-  const prefix = args.text('prefix') ?? '';
-  const plan = args.text('plan');
+  const [prefix, time, backup] = [args.text('prefix'), args.text('time'), args.text('backup')];
+  const [plan, revision] = [args.text('plan'), args.number('revision', 1)];
   const isAll = args.has('all');
   if (isAll && args.has('namespace'))
     throw new UsageError('--all cannot be combined with --namespace');
-  if (!isAll && prefix === '' && !args.has('namespace')) {
+  if (!isAll && prefix === undefined && !args.has('namespace')) {
     // The variable may be meant, or left over in the shell of someone who restores a lost cluster.
     if (chosenNamespace !== undefined) {
       throw new UsageError(
@@ -140,11 +145,11 @@ function requestOf(args: Arguments, chosenNamespace: string | undefined) {
     }
   }
   return {
-    time: args.text('time') ?? '',
-    revision: args.number('revision', 1) ?? 0,
-    backup: args.text('backup') ?? '',
-    only_namespace: isAll ? '' : (chosenNamespace ?? ''),
-    prefix,
+    ...(time !== undefined && { time }),
+    ...(revision !== undefined && { revision }),
+    ...(backup !== undefined && { backup }),
+    ...(!isAll && chosenNamespace !== undefined && { only_namespace: chosenNamespace }),
+    ...(prefix !== undefined && { prefix }),
     from: args.text('from') ?? '',
     replace: args.has('replace'),
     ...(isAll && { all: true }),

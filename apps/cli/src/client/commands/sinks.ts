@@ -134,8 +134,9 @@ export const sinkCommands: readonly ClientCommand[] = [
 ];
 
 function rangeOf({ chosenNamespace }: Session, given: Arguments) {
-  const prefix = given.text('prefix') ?? '';
-  return { only_namespace: chosenNamespace ?? (prefix === '' ? '' : 'default'), prefix };
+  const prefix = given.text('prefix');
+  if (prefix === undefined) return { only_namespace: chosenNamespace ?? '*' };
+  return { only_namespace: chosenNamespace ?? 'default', prefix };
 }
 
 async function show({ output }: Session, sinks: readonly Sink[]): Promise<void> {

@@ -13,7 +13,8 @@ async function run(line: string, call: (name: string, request: unknown) => Promi
 test.each([
   ['user set a --role r --role s', { username: 'a', roles: ['r', 's'], clear: [] }],
   ['user set a --key-prefix app:', { username: 'a', namespace_prefix: 'app:', clear: [] }],
-  ['user set a --in-namespace none', { username: 'a', namespaces: ['*'], clear: [] }],
+  ['user set a --in-namespace *', { username: 'a', namespaces: ['*'], clear: [] }],
+  ['user set a --key-prefix app --literal', { username: 'a', namespace_prefix: 'app', clear: [] }],
   [
     'user set a --role none --key-prefix none --watches none',
     { username: 'a', clear: ['roles', 'namespace_prefix', 'watches'] },
@@ -30,6 +31,20 @@ test.each([
 test.each([
   ['user set a --role none --role r', 'cannot be combined'],
   ['limit set b', 'none removes a limit'],
+  ['limit set b --requests-per-second 0', 'none to remove the limit'],
+  ['user set a --in-namespace none', "--role none for no access, or --in-namespace '*'"],
+  ['user set a --key-prefix app', 'Write app/ for the folder, or run the command with --literal'],
 ])('%s is refused', async (line, reason) => {
   await expect(run(line, () => Promise.resolve({}))).rejects.toThrow(reason);
+});
+
+test('a key prefix that the user already has needs no --literal', async () => {
+  const call = jest.fn(() =>
+    Promise.resolve({ users: [{ username: 'a', namespace_prefix: 'app' }] }),
+  );
+  await run('user set a --key-prefix app', call);
+  expect(call).toHaveBeenLastCalledWith(
+    'UserSet',
+    expect.objectContaining({ namespace_prefix: 'app' }),
+  );
 });

@@ -2,10 +2,13 @@
  * Commands for users, roles and rate limits. A password is never passed as an argument, because
  * every process on the machine could read it.
  */
+import type { KvClient } from '@kvstore/client';
+import { checkGrantedPrefix, folderPrefix } from '@kvstore/client/folders';
 import { type Arguments, conflictingOptionsError, UsageError } from '@kvstore/config';
 import { DecodeError, decodeLine } from '@kvstore/std';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
+import { isLiteral, LITERAL_OPTION } from '../literal-option.ts';
 import type { Row } from '../output.ts';
 import { readText } from '../store-token.ts';
 import { namedFields } from './partial-set.ts';
@@ -38,7 +41,7 @@ const setLimit: ClientCommand = {
         'pass --requests-per-second, --bytes-per-second or both; the value none removes a limit',
       );
     }
-    const request = { namespace, ...namedFields(given, rates) };
+    const request = { namespace, ...namedFields('LimitSet', given, rates) };
     const { limit, ...reply } = await kv.call('LimitSet', request);
     await output.printDocument({ ...withoutUnset(limit), ...reply });
   },
@@ -57,7 +60,7 @@ const setUser: ClientCommand = {
   usage: 'USERNAME',
   operations: ['UserSet'],
   details:
-    'An option that you leave out keeps its value. The value none removes the roles, the key prefix, the restriction to namespaces or a limit.',
+    'An option that you leave out keeps its value. The value none removes the roles, the key prefix or a limit.',
   options: {
     role: { value: 'NAME', text: 'all roles of the user; may be repeated', isRepeatable: true },
     method: {
@@ -72,6 +75,7 @@ const setUser: ClientCommand = {
       value: 'TEXT',
       text: 'restricts the roles to keys with this prefix; a new prefix holds in the namespace default, unless the user has namespaces',
     },
+    ...LITERAL_OPTION,
     'in-namespace': {
       value: 'NAME',
       text: "restricts the roles to this namespace; may be repeated; '*' is all namespaces",
@@ -91,7 +95,12 @@ const setUser: ClientCommand = {
     if (file !== undefined && method !== undefined && method !== 'password') {
       throw conflictingOptionsError('--new-password-file', `--method ${method}`);
     }
-    const { clear, ...fields } = namedFields(given, {
+    if (given.all('in-namespace').includes('none')) {
+      throw new UsageError(
+        "--in-namespace does not take none: use --role none for no access, or --in-namespace '*' for all namespaces",
+      );
+    }
+    const fields = namedFields('UserSet', given, {
       roles: ['role', (option) => given.all(option)],
       namespace_prefix: ['key-prefix', (option) => given.text(option)],
       namespaces: ['in-namespace', (option) => given.all(option)],
@@ -101,16 +110,24 @@ const setUser: ClientCommand = {
     const request = {
       username,
       ...fields,
-      // Clearing `namespaces` would restrict a user with a key prefix to the namespace `default`.
-      ...(clear.includes('namespaces') && { namespaces: ['*'] }),
-      clear: clear.filter((field) => field !== 'namespaces'),
       ...(method !== undefined && { auth_method: method }),
       ...(file !== undefined && { password: await readPassword(file) }),
     };
+    const prefix = given.text('key-prefix');
+    if (!isLiteral(given, 'key-prefix') && prefix !== undefined && prefix !== 'none')
+      await checkNewPrefix(kv, username, prefix);
     const { user, ...reply } = await kv.call('UserSet', request);
     await output.printDocument({ ...withoutUnset(user), ...shownNamespaces(user), ...reply });
   },
 };
+
+/** A script may repeat the prefix that a user already has. */
+async function checkNewPrefix(kv: KvClient, username: string, prefix: string): Promise<void> {
+  if (folderPrefix(prefix) === prefix) return;
+  const { users = [] } = await kv.call('UserList', {});
+  const user = users.find((each) => each.username === username);
+  if (user?.namespace_prefix !== prefix) checkGrantedPrefix(prefix);
+}
 
 /** An empty list means all namespaces, and would be misread as none. */
 function shownNamespaces({

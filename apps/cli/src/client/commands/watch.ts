@@ -4,6 +4,7 @@
  * The command that watches an index query shares the options and `createWatchRunner`.
  */
 import type { KeyRange, WatchEvent, WatchOptions } from '@kvstore/client';
+import { folderPrefix } from '@kvstore/client/folders';
 import { type Arguments, type Options, UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import { escapeControls, notice } from '../../terminal.ts';
@@ -11,7 +12,6 @@ import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import type { Row } from '../output.ts';
 import { exitOnSignals } from '../programs/exit-on-signals.ts';
-import { folderOf } from '../programs/folder.ts';
 import { bytesForProgram, toVariableText } from '../programs/program-values.ts';
 import type { ProgramExit, RunOptions } from '../programs/run-program.ts';
 import { startTimeOption } from '../read-point.ts';
@@ -65,7 +65,7 @@ export const watch: ClientCommand = {
   wordsAllowedEmpty: (given) => (given.has('key') ? [] : ['PREFIX']),
   async run(session, given) {
     const [prefix = ''] = given.words;
-    if (given.has('batch')) return watchBatches(session, given, folderOf(prefix));
+    if (given.has('batch')) return watchBatches(session, given, folderPrefix(prefix));
     if (given.has('allow-empty')) throw new UsageError('--allow-empty needs --batch');
     // With `--key`, the range holds one key: `end` is exclusive, and the key followed by NUL is the
     // next possible key.

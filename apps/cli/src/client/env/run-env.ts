@@ -6,10 +6,10 @@
  */
 import { statSync } from 'node:fs';
 import { type Config, type KvClient, KvError } from '@kvstore/client';
+import { folderPrefix } from '@kvstore/client/folders';
 import { UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';
-import { folderOf } from '../programs/folder.ts';
 import { runProgram } from '../programs/run-program.ts';
 import type { Session } from '../session.ts';
 import { environmentOf, type Requirements } from './environment.ts';
@@ -35,7 +35,7 @@ export async function runEnv(session: Session, request: EnvRequest): Promise<num
 }
 
 function checkRequest({ prefixes, cacheFile }: EnvRequest): void {
-  const repeated = prefixes.map(folderOf).find((prefix, i, all) => all.indexOf(prefix) !== i);
+  const repeated = prefixes.map(folderPrefix).find((prefix, i, all) => all.indexOf(prefix) !== i);
   if (repeated !== undefined)
     throw new UsageError(`the prefix ${JSON.stringify(repeated)} is given twice`);
   if (cacheFile !== undefined && isOtherThanFile(cacheFile))
@@ -57,7 +57,7 @@ async function readOnce(session: Session, request: EnvRequest): Promise<Variable
     return config.value;
   }
   const [typedPrefix = ''] = request.prefixes;
-  const prefix = folderOf(typedPrefix);
+  const prefix = folderPrefix(typedPrefix);
   const entries = await Array.fromAsync(session.kv.list(prefix, { omitLarge: true }));
   if (entries.length === 0 && prefix !== typedPrefix && !request.mayBeEmpty)
     await refuseOtherSeparator(session.kv, typedPrefix);
@@ -67,7 +67,7 @@ async function readOnce(session: Session, request: EnvRequest): Promise<Variable
 async function openConfig(session: Session, request: EnvRequest): Promise<Config<Variables>> {
   const { kv } = session;
   const { cacheFile } = request;
-  const prefixes = request.prefixes.map(folderOf);
+  const prefixes = request.prefixes.map(folderPrefix);
   await checkAccess(session, prefixes[0] ?? '', cacheFile !== undefined);
   let hasStarted = false;
   try {

@@ -2,6 +2,7 @@
 import {
   commitPlan,
   type FolderChange,
+  folderPrefix,
   type FolderPlan,
   loadContent,
   type Risk,
@@ -12,7 +13,6 @@ import { notice } from '../../terminal.ts';
 import { ExitCode } from '../exit-codes.ts';
 import { MESSAGE_OPTION, messageOf } from '../message-option.ts';
 import type { Output } from '../output.ts';
-import { folderOf } from '../programs/folder.ts';
 import type { Session } from '../session.ts';
 import { changeLines, changeRow, keyLine, keyRow } from './difference.ts';
 import { validated } from './validation.ts';
@@ -27,7 +27,7 @@ export const PLAN_OPTIONS: Options = {
 
 /** Refuses a pattern, which would name a folder that nobody reads. */
 export function namedFolder(prefix: string): string {
-  if (!prefix.includes('*')) return folderOf(prefix);
+  if (!prefix.includes('*')) return folderPrefix(prefix);
   throw new UsageError(`a prefix is literal text, so leave the * out of ${prefix}`);
 }
 

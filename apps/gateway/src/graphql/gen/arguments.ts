@@ -263,6 +263,7 @@ export interface PatchInput {
   readonly namespace?: string | null;
   readonly patch: JsonInput;
   readonly ttlSeconds?: number | null;
+  readonly removeTtl?: boolean | null;
   readonly conditions?: ConditionsInput | null;
   readonly idempotencyKey?: string | null;
   readonly message?: string | null;
@@ -329,7 +330,8 @@ export interface DeleteRangeInput {
 export interface SetTtlInput {
   readonly key: string;
   readonly namespace?: string | null;
-  readonly ttlSeconds: number;
+  readonly ttlSeconds?: number | null;
+  readonly removeTtl?: boolean | null;
   readonly conditions?: ConditionsInput | null;
   readonly idempotencyKey?: string | null;
   readonly message?: string | null;

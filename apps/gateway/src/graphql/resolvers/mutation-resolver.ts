@@ -6,9 +6,9 @@ import type { ReplyOf, TransactionOperation } from '@kvstore/api';
 import { FailureException, refuse } from '@kvstore/contract';
 import { Args, Context, Mutation, Resolver } from '@nestjs/graphql';
 import type {
-  ConditionsInput,
   MutationArgs,
   OperationInput,
+  SetTtlInput,
   TransactionInput,
 } from '../gen/arguments.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
@@ -28,9 +28,7 @@ export class MutationResolver {
     @Args() { input }: MutationArgs['put'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'Put'>> {
-    const request = withValue(input);
-    checkConditions(input.conditions);
-    return context.run('Put', request);
+    return context.run('Put', withValue(input));
   }
 
   @Mutation()
@@ -38,8 +36,11 @@ export class MutationResolver {
     @Args() { input }: MutationArgs['patch'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'Patch'>> {
-    checkConditions(input.conditions);
-    return context.run('Patch', { ...input, patch: input.patch.jsonText });
+    return context.run('Patch', {
+      ...input,
+      patch: input.patch.jsonText,
+      ttlSeconds: ttlOf(input),
+    });
   }
 
   @Mutation()
@@ -47,7 +48,6 @@ export class MutationResolver {
     @Args() { input }: MutationArgs['delete'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'Delete'> & KeyLocation> {
-    checkConditions(input.conditions);
     const reply = await context.run('Delete', input);
     return { ...reply, namespace: input.namespace, key: input.key };
   }
@@ -82,8 +82,8 @@ export class MutationResolver {
     @Args() { input }: MutationArgs['setTtl'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'SetTtl'>> {
-    checkConditions(input.conditions);
-    return context.run('SetTtl', input);
+    const ttlSeconds = ttlOf(input) ?? refuse('Give ttlSeconds, or removeTtl: true.');
+    return context.run('SetTtl', { ...input, ttlSeconds });
   }
 
   @Mutation()
@@ -188,11 +188,11 @@ function withGraphqlConditionNames(
   return new FailureException({ ...conflict, extra: { ...conflict.extra, failed: named } });
 }
 
-/**
- * Refuses an empty `modRevisionIn`. A request message cannot distinguish an empty list from a
- * missing one, so the write would become unconditional.
- */
-function checkConditions(conditions: ConditionsInput | null | undefined): void {
-  if (conditions?.modRevisionIn?.length === 0)
-    refuse('The list modRevisionIn is empty: no key could match.');
+/** The API removes an expiry with 0, which GraphQL refuses as a likely slip. */
+function ttlOf({
+  ttlSeconds,
+  removeTtl,
+}: Pick<SetTtlInput, 'ttlSeconds' | 'removeTtl'>): number | undefined {
+  if (removeTtl !== true) return ttlSeconds ?? undefined;
+  return ttlSeconds ? refuse('Give either ttlSeconds or removeTtl, not both.') : 0;
 }

@@ -48,6 +48,7 @@ const CONVERTED: Readonly<Record<string, string>> = {
   present: 'cursor',
   text: 'value',
   json: 'value',
+  removeTtl: 'ttl_seconds',
   'node.id': 'key',
   'findOne.index': 'name',
 };

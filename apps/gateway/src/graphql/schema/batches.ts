@@ -8,6 +8,7 @@ import {
   MIN_REVISION,
   VALUE_AND_METADATA,
   namespaceOf,
+  REMOVE_TTL,
 } from './shared-arguments.ts';
 
 export const BATCHES = `
@@ -175,8 +176,9 @@ input SetTtlInput {
   "The key whose time to live is changed."
   key: String!
   ${namespaceOf('key')}
-  "The new time to live, in seconds from now. 0 means that the key does not expire."
-  ttlSeconds: BigInt!
+  "The new time to live, in seconds from now. Give either this or \`removeTtl\`."
+  ttlSeconds: BigInt
+  ${REMOVE_TTL}
   ${CONDITIONS}
   ${IDEMPOTENCY_KEY}
   ${MESSAGE}

@@ -1,5 +1,11 @@
 /** Values as JSON: merge patches, and the field `json` of every type that has `text`. */
-import { CONDITIONS, IDEMPOTENCY_KEY, MESSAGE, namespaceOf } from './shared-arguments.ts';
+import {
+  CONDITIONS,
+  IDEMPOTENCY_KEY,
+  MESSAGE,
+  namespaceOf,
+  REMOVE_TTL,
+} from './shared-arguments.ts';
 
 export const JSON_VALUES = `
 scalar JSON
@@ -23,10 +29,11 @@ input PatchInput {
   "A merge patch (RFC 7396): objects are merged, null removes a member, and any other value replaces the stored one. Pass an object, not the result of JSON.stringify."
   patch: JSON!
   """
-  The new time to live in seconds, or 0 for no expiry. Setting this field detaches the key from its
-  lease. Default: the key keeps its time to live or lease.
+  The new time to live in seconds. Setting this field detaches the key from its lease.
+  Default: the key keeps its time to live or lease.
   """
   ttlSeconds: BigInt
+  ${REMOVE_TTL}
   ${CONDITIONS}
   ${IDEMPOTENCY_KEY}
   ${MESSAGE}

@@ -101,3 +101,6 @@ export const IDEMPOTENCY_KEY = `
 export const MESSAGE = `
   "The reason for the write, at most 1,024 bytes. It is stored with the revision, and shown in history. Default: none."
   message: String`;
+
+export const REMOVE_TTL = `"If true, the key no longer expires, and is detached from its lease. Cannot be combined with \`ttlSeconds\`."
+  removeTtl: Boolean`;

@@ -77,36 +77,18 @@ test.each<[string, object?, object?]>([
 
 const PUT = { type: 'put', key: 'a', value: '' };
 const TRANSACTION = 'POST /api/v1/transaction';
-const DEMOTE = 'POST /api/v1/admin/mirror/demote';
-const CONDITIONS = ['if_exists', 'if_version_match', 'if_revision_match', 'if_value_match'];
 
 type Case = [says: string, request: string, body?: object];
 
 test.each<Case>([
-  ['prefix is empty', 'DELETE /api/v1/keys?prefix=&end=logs/2027'],
-  ['start is empty', 'DELETE /api/v1/keys?prefix=logs/&start='],
-  ['end is empty', 'DELETE /api/v1/keys?prefix=logs/&end='],
   ['end is empty', 'DELETE /api/v1/keys?prefix=logs/&end'],
-  ['from is empty', 'DELETE /api/v1/series/s?from=&to=1798372800000'],
-  ['to is empty', 'DELETE /api/v1/series/s?from=0&to='],
   ['entries[0].value', 'POST /api/v1/batch/put', { entries: [{ key: 'a' }] }],
-  [
-    'null in entries[0].if_version',
-    'POST /api/v1/batch/put',
-    { entries: [{ key: 'a', value: '', if_version: null }] },
-  ],
+  ['entries[0].value', 'POST /api/v1/batch/put', { entries: [{ key: 'a', value: null }] }],
   ...['operations', 'success', 'failure'].flatMap((list): Case[] => [
     [`${list}[1].value`, TRANSACTION, { [list]: [PUT, { type: 'PUT', key: 'b' }] }],
     [`${list}[0].by`, TRANSACTION, { transaction: { [list]: [{ type: 'add', key: 'b' }] } }],
   ]),
-  ...CONDITIONS.map((name): Case => {
-    const conditions = [{ if_exists: true, if_version_match: 1, [name]: null }];
-    return [`conditions[0].${name}`, TRANSACTION, { operations: [{ ...PUT, conditions }] }];
-  }),
-  ['conditions, a list', TRANSACTION, { operations: [{ ...PUT, conditions: null }] }],
-  ['compare, a list', TRANSACTION, { compare: null, success: [PUT] }],
-  ['if_cluster is empty', DEMOTE, { if_cluster: '' }],
-  ['if_cluster', DEMOTE, { if_cluster: null }],
+  ['operations[0].by', TRANSACTION, { operations: [{ type: 'add', key: 'b', by: null }] }],
   ['needs a number', TRANSACTION, { compare: [{ key: 'a', target: 'version', number: null }] }],
 ])('REST: a missing value is refused with "%s"', async (...[says, request, body]) => {
   expect(await refusalOf(request, body)).toContain(says);
@@ -147,11 +129,6 @@ test.each<[string, object, string]>([
   ['SetTtl', { key: 'a', ttl_seconds: 1, conditions: {} }, 'conditions is empty'],
   ['Transaction', { operations: [{ type: 'DELETE', key: 'a', conditions: [{}] }] }, 'empty'],
   ['Transaction', { compare: [{ key: 'a', target: 'VERSION' }] }, 'needs a number'],
-  ['SeriesDelete', { name: 's', from: '0', to: '' }, 'to is empty'],
-  ['DeleteRange', { prefix: '', end: 'logs/2027' }, 'prefix is empty'],
-  ['DeleteRange', { prefix: 'logs/', start: '' }, 'start is empty'],
-  ['DeleteRange', { prefix: 'logs/', end: '' }, 'end is empty'],
-  ['MirrorDemote', { if_cluster: '' }, 'if_cluster is empty'],
   ['Patch', { key: 'a', patch: JSON.stringify('{"a":1}') }, 'is a JSON string'],
   ...['users/*', 'users/*/cards/', 'users/${sub}/'].flatMap((prefix) =>
     PREFIX_RULES.map(([name, field, fields]): [string, object, string] => [

@@ -11,14 +11,13 @@ import {
   type FieldSchema,
   type MessageSchema,
   numberRange,
-  operationOf,
+  requestFault,
   type Route,
 } from '@kvstore/api';
-import { failure, FailureException } from '@kvstore/contract';
+import { failure, FailureException, refuse } from '@kvstore/contract';
 import { parseDuration } from '@kvstore/std';
-import { refuseEmptyTime } from '../parameters.ts';
+import { parseBoolean, refuseEmptyTime } from '../parameters.ts';
 import type { ParameterTable, Query } from '../query.ts';
-import { checkBounds } from './missing-values.ts';
 import { takesValueForm } from './value-form.ts';
 
 /**
@@ -57,7 +56,6 @@ export function queryFields(request: MessageSchema, route: Route): QueryFields {
     rule === 'list' ? 'repeated' : 'single',
   ]);
   const hasConditions = !isWholeMessageInBody && fields.some(({ name }) => name === 'conditions');
-  const isRangeDelete = request === operationOf('DeleteRange').request;
   return {
     table: {
       ...(Object.fromEntries(tableEntries) as ParameterTable),
@@ -66,7 +64,6 @@ export function queryFields(request: MessageSchema, route: Route): QueryFields {
       timeout: 'single',
     },
     read: (query) => {
-      if (isRangeDelete) checkBounds(query);
       for (const [name, { rule, type }] of parameters) {
         if (rule === 'required' && query.get(name) === undefined) refuseMissing(name, type);
       }
@@ -74,7 +71,8 @@ export function queryFields(request: MessageSchema, route: Route): QueryFields {
       for (const [name, field] of parameters) {
         if (query.get(name) !== undefined) given[field.name] = valueOf(query, name, field);
       }
-      return given;
+      const fault = requestFault(request.marks, given);
+      return fault === undefined ? given : refuse(`The query parameter ${fault}.`);
     },
   };
 }
@@ -106,10 +104,7 @@ function parseScalar(text: string, name: string, field: FieldSchema): unknown {
   if (typeof type === 'object' && type.is === 'enum') {
     return enumValue(type, text) ?? refuseParameter(name, enumChoices(type));
   }
-  if (type === 'bool') {
-    if (text !== 'true' && text !== 'false') refuseParameter(name, 'true or false');
-    return text === 'true';
-  }
+  if (type === 'bool') return parseBoolean(text, name);
   // The names differ only for a duration, whose parameter omits the suffix `_seconds`.
   if (name !== field.name) return parseSeconds(text, name);
   // The field is a number. The cast only satisfies the compiler: the range is that of the actual

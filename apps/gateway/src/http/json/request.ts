@@ -8,7 +8,6 @@
  */
 import { isUtf8 } from 'node:buffer';
 import {
-  checkTextGuards,
   type Conditions,
   decodeJson,
   type MessageSchema,
@@ -236,6 +235,5 @@ function decodeBody(body: Uint8Array, schema: MessageSchema, presetFields: Messa
   const message = decodeJson(schema, parsed, names.length === 0 ? undefined : new Set(names));
   if (schema === operationOf('Transaction').request || schema === operationOf('BatchPut').request)
     checkOperands(parsed as WriteLists);
-  checkTextGuards(schema, (name) => (parsed as MessageFields | undefined)?.[name]);
   return message;
 }

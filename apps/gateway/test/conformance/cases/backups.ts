@@ -112,7 +112,6 @@ export const restore: OperationCases = {
     ],
     'to replace everything needs all': [
       { ask: { replace: true }, reply: 'INVALID_ARGUMENT', says: /`all` in a request/ },
-      { ask: { replace: true, prefix: '' }, reply: 'INVALID_ARGUMENT', says: /`all` in a request/ },
       { ask: { all: true, prefix: 'a/' }, reply: 'INVALID_ARGUMENT', says: /cannot be combined/ },
     ],
     'a time without a zone': [
@@ -133,9 +132,6 @@ export const restore: OperationCases = {
     'a backup or a prefix that there cannot be': [
       { ask: { backup: '../about' }, reply: 'INVALID_ARGUMENT', says: /not a valid backup id/ },
       { ask: { prefix: 'k'.repeat(1_025) }, reply: 'INVALID_ARGUMENT', says: /maximum key length/ },
-    ],
-    'defaults mean unset': [
-      { ask: { prefix: '', revision: 0, time: '' }, reply: { restore: { phase: 'done' } } },
     ],
     'two points': [
       { ask: { revision: 1, backup: ID }, reply: 'INVALID_ARGUMENT', says: /specify only one/ },

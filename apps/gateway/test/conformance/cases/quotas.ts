@@ -41,7 +41,7 @@ export const quotaSet: OperationCases = {
     ],
     '0 is a limit, and no limit at all is refused': [
       { ask: { namespace, keys: 0 }, reply: { quota: { used_percent: 100 } } },
-      { ask: { namespace }, reply: 'INVALID_ARGUMENT', says: /keys or bytes.*delete the quota/ },
+      { ask: { namespace }, reply: 'INVALID_ARGUMENT', says: /keys or bytes.*list it in clear/ },
       { ask: { namespace, bytes: 2 ** 53 }, reply: 'INVALID_ARGUMENT' },
       { ask: { namespace: 'No', keys: 1 }, reply: 'INVALID_ARGUMENT', says: /namespace/ },
     ],

@@ -180,7 +180,7 @@ export const transaction: OperationCases = {
           [{ type: 'DELETE', key: 'a', by: 1 }, /takes only a key/],
           [{ type: 'GET', key: 'a', content_type: 'text/plain' }, /has content_type/],
           [put('a', 'v', { by: 1 }), /has by, which PUT does not accept/],
-          [put('a', 'v', { conditions: [{}] }), /operations\[1\].* an empty condition/],
+          [put('a', 'v', { conditions: [{}] }), /operations\[1\].* (an empty condition|is empty)/],
         ] as const
       ).map(([operation, says]) => ({
         ask: { operations: [put('b'), operation] },

@@ -1,6 +1,6 @@
 /** What setting a quota of a namespace and setting one for folders have in common. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CLEARABLE_FIELDS } from '@kvstore/api';
+import type { RequestOf } from '@kvstore/api';
 import { Definitions } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import {
@@ -26,7 +26,7 @@ export const DELETED_WARNING = 'The quota has no limit left, so it no longer exi
  */
 export async function changeLimits(
   id: DefinitionId,
-  request: QuotaLimits & { readonly clear: readonly string[] },
+  request: RequestOf<'QuotaSet'>,
   time: TimeLeft,
   context: OperationContext,
 ): Promise<QuotaLimits | undefined | Failure> {
@@ -54,13 +54,12 @@ export async function changeLimits(
   return failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
 }
 
-function changesOf(request: Parameters<typeof changeLimits>[1]): Partial<QuotaLimits> {
-  const names = CLEARABLE_FIELDS.QuotaSetRequest;
-  const changes = namedChanges(request, names, (value) => value !== undefined);
+function changesOf(request: RequestOf<'QuotaSet'>): Partial<QuotaLimits> {
+  const changes = namedChanges('QuotaSet', request);
   if (Object.keys(changes).length === 0) {
-    refuseField('keys or bytes is required: to remove both limits, delete the quota');
+    refuseField('keys or bytes is required: to remove a limit, list it in clear');
   }
-  for (const name of names) checkedCount(changes[name] ?? 0, name);
+  for (const name of ['keys', 'bytes'] as const) checkedCount(changes[name] ?? 0, name);
   return changes;
 }
 

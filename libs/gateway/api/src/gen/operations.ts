@@ -9,19 +9,19 @@ const CompareTarget = enumeration('CompareTarget', {"COMPARE_TARGET_UNSPECIFIED"
 const CompareOp = enumeration('CompareOp', {"COMPARE_OP_UNSPECIFIED":0,"EQUAL":1,"NOT_EQUAL":2,"LESS":3,"GREATER":4});
 const SeriesAggregate = enumeration('SeriesAggregate', {"SERIES_AGGREGATE_UNSPECIFIED":0,"AVG":1,"MIN":2,"MAX":3,"SUM":4,"COUNT":5,"FIRST":6,"LAST":7});
 const Conditions = message('Conditions', [
-  ['exists', 1, 'bool', 'optional'],
-  ['version', 2, 'uint64', 'optional'],
-  ['mod_revision_in', 3, 'uint64', 'list'],
-  ['mod_revision_not_in', 4, 'uint64', 'list'],
+  ['exists', 1, 'bool', 'optional', 'GUARD'],
+  ['version', 2, 'uint64', 'optional', 'GUARD'],
+  ['mod_revision_in', 3, 'uint64', 'list', 'GUARD'],
+  ['mod_revision_not_in', 4, 'uint64', 'list', 'GUARD_MAY_BE_EMPTY'],
 ]);
 const PutRequest = message('PutRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['key', 2, 'text', 'one'],
   ['value', 3, 'bytes', 'one'],
   ['content_type', 4, 'text', 'one'],
-  ['ttl_seconds', 5, 'int64', 'one'],
+  ['ttl_seconds', 5, 'int64', 'one', 'EXPIRY'],
   ['tags', 6, 'text', 'map'],
-  ['conditions', 7, Conditions, 'optional'],
+  ['conditions', 7, Conditions, 'optional', 'GUARD'],
   ['idempotency_key', 8, 'text', 'one'],
   ['content_encoding', 9, 'text', 'one'],
   ['lease', 10, 'uint64', 'one'],
@@ -39,7 +39,7 @@ const PutResponse = message('PutResponse', [
   ['expires_at', 8, 'time', 'optional'],
 ]);
 const GetRequest = message('GetRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['key', 2, 'text', 'one'],
   ['consistency', 3, Consistency, 'one'],
   ['min_revision', 4, 'uint64', 'one'],
@@ -64,10 +64,10 @@ const GetResponse = message('GetResponse', [
   ['checksum', 15, 'text', 'one'],
 ]);
 const DeleteRequest = message('DeleteRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['key', 2, 'text', 'one'],
   ['strict', 3, 'bool', 'one'],
-  ['conditions', 4, Conditions, 'optional'],
+  ['conditions', 4, Conditions, 'optional', 'GUARD'],
   ['idempotency_key', 5, 'text', 'one'],
   ['message', 6, 'text', 'one'],
 ]);
@@ -76,11 +76,11 @@ const DeleteResponse = message('DeleteResponse', [
   ['existed', 2, 'bool', 'one'],
 ]);
 const PatchRequest = message('PatchRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['key', 2, 'text', 'one'],
   ['patch', 3, 'text', 'required'],
-  ['ttl_seconds', 4, 'int64', 'optional'],
-  ['conditions', 5, Conditions, 'optional'],
+  ['ttl_seconds', 4, 'int64', 'optional', 'EXPIRY'],
+  ['conditions', 5, Conditions, 'optional', 'GUARD'],
   ['idempotency_key', 6, 'text', 'one'],
   ['message', 7, 'text', 'one'],
 ]);
@@ -95,10 +95,10 @@ const PatchResponse = message('PatchResponse', [
   ['expires_at', 8, 'time', 'optional'],
 ]);
 const SetTtlRequest = message('SetTtlRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['key', 2, 'text', 'one'],
-  ['ttl_seconds', 3, 'int64', 'required'],
-  ['conditions', 4, Conditions, 'optional'],
+  ['ttl_seconds', 3, 'int64', 'required', 'EXPIRY'],
+  ['conditions', 4, Conditions, 'optional', 'GUARD'],
   ['idempotency_key', 5, 'text', 'one'],
   ['message', 6, 'text', 'one'],
 ]);
@@ -113,10 +113,10 @@ const SetTtlResponse = message('SetTtlResponse', [
   ['expires_at', 8, 'time', 'optional'],
 ]);
 const DeleteRangeRequest = message('DeleteRangeRequest', [
-  ['namespace', 1, 'text', 'one'],
-  ['prefix', 2, 'text', 'one'],
-  ['start', 3, 'text', 'one'],
-  ['end', 4, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'BOUND'],
+  ['prefix', 2, 'text', 'one', 'LOWER_BOUND'],
+  ['start', 3, 'text', 'one', 'LOWER_BOUND'],
+  ['end', 4, 'text', 'one', 'BOUND'],
   ['idempotency_key', 5, 'text', 'one'],
   ['message', 6, 'text', 'one'],
 ]);
@@ -146,7 +146,7 @@ const Entry = message('Entry', [
   ['message', 19, 'text', 'optional'],
 ]);
 const ListRequest = message('ListRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['prefix', 2, 'text', 'one'],
   ['start', 3, 'text', 'one'],
   ['end', 4, 'text', 'one'],
@@ -183,7 +183,7 @@ const NamespacesResponse = message('NamespacesResponse', [
   ['revision', 2, 'uint64', 'one'],
 ]);
 const HistoryRequest = message('HistoryRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['key', 2, 'text', 'one'],
   ['limit', 3, 'uint32', 'one'],
   ['cursor', 4, 'text', 'one'],
@@ -197,7 +197,7 @@ const HistoryResponse = message('HistoryResponse', [
   ['revision', 4, 'uint64', 'one'],
 ]);
 const RevisionsRequest = message('RevisionsRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['prefix', 2, 'text', 'one'],
   ['limit', 3, 'uint32', 'one'],
   ['cursor', 4, 'text', 'one'],
@@ -257,8 +257,8 @@ const WorkLimitSetResponse = message('WorkLimitSetResponse', [
   ['limit', 1, WorkLimit, 'optional'],
 ]);
 const SetRetentionRequest = message('SetRetentionRequest', [
-  ['age_seconds', 1, 'int64', 'required'],
-  ['revisions', 2, 'uint64', 'required'],
+  ['age_seconds', 1, 'int64', 'required', 'REMOVABLE'],
+  ['revisions', 2, 'uint64', 'required', 'REMOVABLE'],
   ['clear', 3, 'text', 'list'],
 ]);
 const SetRetentionResponse = message('SetRetentionResponse', [
@@ -279,7 +279,7 @@ const CompactResponse = message('CompactResponse', [
   ['warning', 4, 'text', 'optional'],
 ]);
 const WatchRequest = message('WatchRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['key', 2, 'text', 'one'],
   ['prefix', 3, 'text', 'one'],
   ['start', 4, 'text', 'one'],
@@ -336,7 +336,7 @@ const WatchResponse = message('WatchResponse', [
 ]);
 const ChangesRequest = message('ChangesRequest', [
   ['after', 1, 'text', 'one'],
-  ['only_namespace', 2, 'text', 'one'],
+  ['only_namespace', 2, 'text', 'one', 'NAMESPACE'],
   ['prefix', 3, 'text', 'one'],
   ['sink', 4, 'text', 'one'],
   ['wait_seconds', 5, 'int64', 'one'],
@@ -353,16 +353,16 @@ const BatchPutEntry = message('BatchPutEntry', [
   ['key', 1, 'text', 'required'],
   ['value', 2, 'bytes', 'one'],
   ['content_type', 3, 'text', 'one'],
-  ['ttl_seconds', 4, 'int64', 'one'],
+  ['ttl_seconds', 4, 'int64', 'one', 'EXPIRY'],
   ['tags', 5, 'text', 'map'],
-  ['if_version', 6, 'uint64', 'optional'],
+  ['if_version', 6, 'uint64', 'optional', 'GUARD'],
   ['content_encoding', 7, 'text', 'one'],
   ['lease', 8, 'uint64', 'one'],
   ['keep_ttl', 9, 'bool', 'one'],
   ['delete', 10, 'bool', 'one'],
 ], (): messages.BatchPutEntry => ({ key: '', value: NO_BYTES, content_type: '', ttl_seconds: 0, tags: NO_TEXTS, if_version: undefined, content_encoding: '', lease: 0, keep_ttl: false, delete: false }));
 const BatchPutRequest = message('BatchPutRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['entries', 2, BatchPutEntry, 'list'],
   ['idempotency_key', 3, 'text', 'one'],
   ['in_order', 4, 'bool', 'one'],
@@ -388,7 +388,7 @@ const BatchPutResponse = message('BatchPutResponse', [
   ['revision', 2, 'uint64', 'one'],
 ]);
 const BatchGetRequest = message('BatchGetRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['keys', 2, 'text', 'list'],
   ['consistency', 3, Consistency, 'one'],
   ['min_revision', 4, 'uint64', 'one'],
@@ -422,7 +422,7 @@ const BatchGetResponse = message('BatchGetResponse', [
   ['log_time', 3, 'time', 'optional'],
 ]);
 const BatchDeleteRequest = message('BatchDeleteRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['keys', 2, 'text', 'list'],
   ['idempotency_key', 3, 'text', 'one'],
   ['message', 4, 'text', 'one'],
@@ -440,19 +440,19 @@ const BatchDeleteResponse = message('BatchDeleteResponse', [
   ['revision', 2, 'uint64', 'one'],
 ]);
 const OperationCondition = message('OperationCondition', [
-  ['if_version_match', 1, 'uint64', 'optional'],
-  ['if_revision_match', 2, 'uint64', 'optional'],
-  ['if_exists', 3, 'bool', 'optional'],
-  ['if_value_match', 4, 'bytes', 'optional'],
+  ['if_version_match', 1, 'uint64', 'optional', 'GUARD'],
+  ['if_revision_match', 2, 'uint64', 'optional', 'GUARD'],
+  ['if_exists', 3, 'bool', 'optional', 'GUARD'],
+  ['if_value_match', 4, 'bytes', 'optional', 'GUARD_MAY_BE_EMPTY'],
 ], (): messages.OperationCondition => ({ if_version_match: undefined, if_revision_match: undefined, if_exists: undefined, if_value_match: undefined }));
 const TransactionOperation = message('TransactionOperation', [
   ['type', 1, OperationType, 'required'],
   ['key', 2, 'text', 'required'],
   ['value', 3, 'bytes', 'one'],
   ['content_type', 4, 'text', 'one'],
-  ['ttl_seconds', 5, 'int64', 'one'],
+  ['ttl_seconds', 5, 'int64', 'one', 'EXPIRY'],
   ['tags', 6, 'text', 'map'],
-  ['conditions', 7, OperationCondition, 'list'],
+  ['conditions', 7, OperationCondition, 'list', 'GUARD_MAY_BE_EMPTY'],
   ['by', 8, 'int64', 'one'],
   ['content_encoding', 9, 'text', 'one'],
   ['lease', 10, 'uint64', 'one'],
@@ -461,26 +461,26 @@ const TransactionOperation = message('TransactionOperation', [
 const Compare = message('Compare', [
   ['key', 1, 'text', 'required'],
   ['target', 2, CompareTarget, 'required'],
-  ['op', 3, CompareOp, 'one'],
+  ['op', 3, CompareOp, 'one', 'GUARD'],
   ['value', 4, 'bytes', 'optional'],
   ['number', 5, 'uint64', 'optional'],
   ['decimal', 6, 'text', 'optional'],
 ], (): messages.Compare => ({ key: '', target: 'COMPARE_TARGET_UNSPECIFIED', op: 'COMPARE_OP_UNSPECIFIED', value: undefined, number: undefined, decimal: undefined }));
 const RangeCondition = message('RangeCondition', [
-  ['prefix', 1, 'text', 'one'],
-  ['start', 2, 'text', 'one'],
-  ['end', 3, 'text', 'one'],
+  ['prefix', 1, 'text', 'one', 'GUARD_MAY_BE_EMPTY'],
+  ['start', 2, 'text', 'one', 'GUARD_MAY_BE_EMPTY'],
+  ['end', 3, 'text', 'one', 'GUARD_MAY_BE_EMPTY'],
   ['revision', 4, 'uint64', 'optional'],
   ['count', 5, 'uint64', 'optional'],
 ], (): messages.RangeCondition => ({ prefix: '', start: '', end: '', revision: undefined, count: undefined }));
 const TransactionRequest = message('TransactionRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['operations', 2, TransactionOperation, 'list'],
-  ['compare', 3, Compare, 'list'],
+  ['compare', 3, Compare, 'list', 'GUARD_MAY_BE_EMPTY'],
   ['success', 4, TransactionOperation, 'list'],
   ['failure', 5, TransactionOperation, 'list'],
   ['idempotency_key', 6, 'text', 'one'],
-  ['if_unchanged', 7, RangeCondition, 'list'],
+  ['if_unchanged', 7, RangeCondition, 'list', 'GUARD_MAY_BE_EMPTY'],
   ['message', 8, 'text', 'one'],
 ], (): messages.TransactionRequest => ({ namespace: '', operations: [], compare: [], success: [], failure: [], idempotency_key: '', if_unchanged: [], message: '' }));
 const TransactionResult = message('TransactionResult', [
@@ -497,7 +497,7 @@ const TransactionResponse = message('TransactionResponse', [
   ['results', 3, TransactionResult, 'list'],
 ]);
 const LeaseGrantRequest = message('LeaseGrantRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['ttl_seconds', 2, 'int64', 'required'],
   ['idempotency_key', 3, 'text', 'one'],
 ]);
@@ -507,7 +507,7 @@ const LeaseGrantResponse = message('LeaseGrantResponse', [
   ['expires_at', 3, 'time', 'optional'],
 ]);
 const LeaseKeepAliveRequest = message('LeaseKeepAliveRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['lease', 2, 'uint64', 'required'],
 ]);
 const LeaseKeepAliveResponse = message('LeaseKeepAliveResponse', [
@@ -516,7 +516,7 @@ const LeaseKeepAliveResponse = message('LeaseKeepAliveResponse', [
   ['expires_at', 3, 'time', 'optional'],
 ]);
 const LeaseGetRequest = message('LeaseGetRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['lease', 2, 'uint64', 'required'],
 ]);
 const LeaseGetResponse = message('LeaseGetResponse', [
@@ -527,7 +527,7 @@ const LeaseGetResponse = message('LeaseGetResponse', [
   ['revision', 5, 'uint64', 'one'],
 ]);
 const LeaseRevokeRequest = message('LeaseRevokeRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['lease', 2, 'uint64', 'required'],
   ['idempotency_key', 3, 'text', 'one'],
 ]);
@@ -536,7 +536,7 @@ const LeaseRevokeResponse = message('LeaseRevokeResponse', [
   ['revision', 2, 'uint64', 'one'],
 ]);
 const LockAcquireRequest = message('LockAcquireRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['name', 2, 'text', 'required'],
   ['lease', 3, 'uint64', 'required'],
   ['value', 4, 'bytes', 'one'],
@@ -547,7 +547,7 @@ const LockAcquireResponse = message('LockAcquireResponse', [
   ['revision', 2, 'uint64', 'one'],
 ]);
 const LockGetRequest = message('LockGetRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['name', 2, 'text', 'required'],
 ]);
 const LockGetResponse = message('LockGetResponse', [
@@ -557,7 +557,7 @@ const LockGetResponse = message('LockGetResponse', [
   ['lease', 4, 'uint64', 'one'],
 ]);
 const LockReleaseRequest = message('LockReleaseRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['name', 2, 'text', 'required'],
   ['lease', 3, 'uint64', 'required'],
 ]);
@@ -579,9 +579,9 @@ const Index = message('Index', [
   ['warning', 11, 'text', 'optional'],
 ]);
 const IndexAddRequest = message('IndexAddRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['name', 2, 'text', 'required'],
-  ['prefix', 3, 'text', 'one'],
+  ['prefix', 3, 'text', 'one', 'GUARD_MAY_BE_EMPTY'],
   ['fields', 4, 'text', 'list'],
   ['unique', 5, 'bool', 'one'],
 ]);
@@ -589,7 +589,7 @@ const IndexAddResponse = message('IndexAddResponse', [
   ['index', 1, Index, 'optional'],
 ]);
 const IndexQueryRequest = message('IndexQueryRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['name', 2, 'text', 'required'],
   ['eq', 3, 'text', 'list'],
   ['from', 4, 'text', 'one'],
@@ -612,7 +612,7 @@ const IndexQueryResponse = message('IndexQueryResponse', [
   ['count', 4, 'uint64', 'optional'],
 ]);
 const TraverseRequest = message('TraverseRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['index', 2, 'text', 'required'],
   ['start', 3, 'text', 'list'],
   ['follow', 4, 'text', 'required'],
@@ -642,7 +642,7 @@ const TraverseResponse = message('TraverseResponse', [
   ['left_out_keys', 8, 'uint64', 'optional'],
 ]);
 const IndexGetRequest = message('IndexGetRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['name', 2, 'text', 'required'],
 ]);
 const IndexGetResponse = message('IndexGetResponse', [
@@ -653,14 +653,14 @@ const IndexListResponse = message('IndexListResponse', [
   ['indexes', 1, Index, 'list'],
 ]);
 const IndexRemoveRequest = message('IndexRemoveRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['name', 2, 'text', 'required'],
 ]);
 const IndexRemoveResponse = message('IndexRemoveResponse', [
   ['existed', 1, 'bool', 'one'],
 ]);
 const UsageRequest = message('UsageRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['prefix', 2, 'text', 'one'],
   ['delimiter', 3, 'text', 'one'],
   ['limit', 4, 'uint32', 'one'],
@@ -685,7 +685,7 @@ const UsageResponse = message('UsageResponse', [
   ['next_cursor', 5, 'text', 'optional'],
 ]);
 const AggregateRequest = message('AggregateRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['prefix', 2, 'text', 'one'],
   ['field', 3, 'text', 'one'],
   ['group_by', 4, 'text', 'one'],
@@ -719,7 +719,7 @@ const AggregateResponse = message('AggregateResponse', [
   ['next_cursor', 8, 'text', 'optional'],
 ]);
 const HotKeysRequest = message('HotKeysRequest', [
-  ['only_namespace', 1, 'text', 'one'],
+  ['only_namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['limit', 2, 'uint32', 'one'],
 ]);
 const HotKey = message('HotKey', [
@@ -736,13 +736,13 @@ const HotKeysResponse = message('HotKeysResponse', [
 const SampleInput = message('SampleInput', [
   ['time_ms', 1, 'uint64', 'required'],
   ['value', 2, 'double', 'required'],
-  ['keep_others', 3, 'bool', 'one'],
+  ['keep_others', 3, 'bool', 'one', 'GUARD'],
 ], (): messages.SampleInput => ({ time_ms: 0, value: 0, keep_others: false }));
 const SeriesAppendRequest = message('SeriesAppendRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['name', 2, 'text', 'one'],
   ['samples', 3, SampleInput, 'list'],
-  ['retention_seconds', 4, 'int64', 'one'],
+  ['retention_seconds', 4, 'int64', 'one', 'EXPIRY'],
   ['idempotency_key', 5, 'text', 'one'],
 ], (): messages.SeriesAppendRequest => ({ namespace: '', name: '', samples: [], retention_seconds: 0, idempotency_key: '' }));
 const SeriesAppendResponse = message('SeriesAppendResponse', [
@@ -751,17 +751,17 @@ const SeriesAppendResponse = message('SeriesAppendResponse', [
   ['warning', 3, 'text', 'optional'],
 ]);
 const SeriesDeleteRequest = message('SeriesDeleteRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'BOUND'],
   ['name', 2, 'text', 'one'],
-  ['from', 3, 'text', 'optional'],
-  ['to', 4, 'text', 'optional'],
+  ['from', 3, 'text', 'optional', 'LOWER_BOUND'],
+  ['to', 4, 'text', 'optional', 'BOUND'],
 ]);
 const SeriesDeleteResponse = message('SeriesDeleteResponse', [
   ['deleted', 1, 'uint64', 'one'],
   ['revision', 2, 'uint64', 'one'],
 ]);
 const SeriesGetRequest = message('SeriesGetRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['name', 2, 'text', 'one'],
   ['from', 3, 'text', 'one'],
   ['to', 4, 'text', 'one'],
@@ -803,18 +803,18 @@ const SchemaViolation = message('SchemaViolation', [
   ['detail', 5, 'text', 'one'],
 ]);
 const SchemaSetRequest = message('SchemaSetRequest', [
-  ['namespace', 1, 'text', 'one'],
-  ['prefix', 2, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
+  ['prefix', 2, 'text', 'one', 'GUARD_MAY_BE_EMPTY'],
   ['schema', 3, 'text', 'required'],
   ['compatibility', 4, 'text', 'one'],
-  ['if_version', 5, 'uint32', 'optional'],
+  ['if_version', 5, 'uint32', 'optional', 'GUARD'],
   ['force', 6, 'bool', 'one'],
 ]);
 const SchemaSetResponse = message('SchemaSetResponse', [
   ['schema', 1, Schema, 'optional'],
 ]);
 const SchemaGetRequest = message('SchemaGetRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['prefix', 2, 'text', 'one'],
   ['version', 3, 'uint32', 'one'],
 ]);
@@ -822,13 +822,13 @@ const SchemaGetResponse = message('SchemaGetResponse', [
   ['schema', 1, Schema, 'optional'],
 ]);
 const SchemaListRequest = message('SchemaListRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
 ]);
 const SchemaListResponse = message('SchemaListResponse', [
   ['schemas', 1, Schema, 'list'],
 ]);
 const SchemaCheckRequest = message('SchemaCheckRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['prefix', 2, 'text', 'one'],
   ['schema', 3, 'text', 'one'],
   ['cursor', 4, 'text', 'one'],
@@ -841,7 +841,7 @@ const SchemaCheckResponse = message('SchemaCheckResponse', [
   ['warnings', 5, 'text', 'list'],
 ]);
 const SchemaValidateRequest = message('SchemaValidateRequest', [
-  ['namespace', 1, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['key', 2, 'text', 'required'],
   ['value', 3, 'bytes', 'required'],
 ]);
@@ -850,8 +850,8 @@ const SchemaValidateResponse = message('SchemaValidateResponse', [
   ['violation', 2, SchemaViolation, 'optional'],
 ]);
 const SchemaDeleteRequest = message('SchemaDeleteRequest', [
-  ['namespace', 1, 'text', 'one'],
-  ['prefix', 2, 'text', 'one'],
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
+  ['prefix', 2, 'text', 'one', 'GUARD_MAY_BE_EMPTY'],
 ]);
 const SchemaDeleteResponse = message('SchemaDeleteResponse', [
   ['existed', 1, 'bool', 'one'],
@@ -868,16 +868,16 @@ const Quota = message('Quota', [
   ['warning', 9, 'text', 'optional'],
 ]);
 const QuotaSetRequest = message('QuotaSetRequest', [
-  ['namespace', 1, 'text', 'required'],
-  ['keys', 2, 'uint64', 'optional'],
-  ['bytes', 3, 'uint64', 'optional'],
+  ['namespace', 1, 'text', 'required', 'NAMESPACE'],
+  ['keys', 2, 'uint64', 'optional', 'REMOVABLE'],
+  ['bytes', 3, 'uint64', 'optional', 'REMOVABLE'],
   ['clear', 4, 'text', 'list'],
 ]);
 const QuotaSetResponse = message('QuotaSetResponse', [
   ['quota', 1, Quota, 'optional'],
 ]);
 const QuotaGetRequest = message('QuotaGetRequest', [
-  ['namespace', 1, 'text', 'required'],
+  ['namespace', 1, 'text', 'required', 'NAMESPACE'],
 ]);
 const QuotaGetResponse = message('QuotaGetResponse', [
   ['quota', 1, Quota, 'optional'],
@@ -887,7 +887,7 @@ const QuotaListResponse = message('QuotaListResponse', [
   ['quotas', 1, Quota, 'list'],
 ]);
 const QuotaDeleteRequest = message('QuotaDeleteRequest', [
-  ['namespace', 1, 'text', 'required'],
+  ['namespace', 1, 'text', 'required', 'NAMESPACE'],
 ]);
 const QuotaDeleteResponse = message('QuotaDeleteResponse', [
   ['existed', 1, 'bool', 'one'],
@@ -909,17 +909,17 @@ const FolderQuota = message('FolderQuota', [
   ['warning', 7, 'text', 'optional'],
 ]);
 const FolderQuotaSetRequest = message('FolderQuotaSetRequest', [
-  ['namespace', 1, 'text', 'required'],
-  ['prefix', 2, 'text', 'required'],
-  ['keys', 3, 'uint64', 'optional'],
-  ['bytes', 4, 'uint64', 'optional'],
+  ['namespace', 1, 'text', 'required', 'NAMESPACE'],
+  ['prefix', 2, 'text', 'required', 'LOWER_BOUND'],
+  ['keys', 3, 'uint64', 'optional', 'REMOVABLE'],
+  ['bytes', 4, 'uint64', 'optional', 'REMOVABLE'],
   ['clear', 5, 'text', 'list'],
 ]);
 const FolderQuotaSetResponse = message('FolderQuotaSetResponse', [
   ['quota', 1, FolderQuota, 'optional'],
 ]);
 const FolderQuotaGetRequest = message('FolderQuotaGetRequest', [
-  ['namespace', 1, 'text', 'required'],
+  ['namespace', 1, 'text', 'required', 'NAMESPACE'],
   ['prefix', 2, 'text', 'required'],
   ['folder', 3, 'text', 'one'],
 ]);
@@ -931,8 +931,8 @@ const FolderQuotaListResponse = message('FolderQuotaListResponse', [
   ['quotas', 1, FolderQuota, 'list'],
 ]);
 const FolderQuotaDeleteRequest = message('FolderQuotaDeleteRequest', [
-  ['namespace', 1, 'text', 'required'],
-  ['prefix', 2, 'text', 'required'],
+  ['namespace', 1, 'text', 'required', 'NAMESPACE'],
+  ['prefix', 2, 'text', 'required', 'LOWER_BOUND'],
 ]);
 const FolderQuotaDeleteResponse = message('FolderQuotaDeleteResponse', [
   ['existed', 1, 'bool', 'one'],
@@ -957,8 +957,8 @@ const Sink = message('Sink', [
 const SinkAddRequest = message('SinkAddRequest', [
   ['name', 1, 'text', 'required'],
   ['destination', 2, 'text', 'required'],
-  ['only_namespace', 3, 'text', 'one'],
-  ['prefix', 4, 'text', 'one'],
+  ['only_namespace', 3, 'text', 'one', 'BOUND'],
+  ['prefix', 4, 'text', 'one', 'LOWER_BOUND'],
   ['snapshot', 5, 'bool', 'one'],
   ['after', 6, 'text', 'one'],
   ['on_gap', 7, 'text', 'one'],
@@ -1037,7 +1037,7 @@ const MirrorStatusResponse = message('MirrorStatusResponse', [
 ]);
 const MirrorFollowRequest = message('MirrorFollowRequest', [
   ['discard', 1, 'bool', 'one'],
-  ['dry_run', 2, 'bool', 'one'],
+  ['dry_run', 2, 'bool', 'one', 'GUARD'],
 ]);
 const MirrorFollowResponse = message('MirrorFollowResponse', [
   ['mirror', 1, Mirror, 'optional'],
@@ -1045,14 +1045,14 @@ const MirrorFollowResponse = message('MirrorFollowResponse', [
 const MirrorPromoteRequest = message('MirrorPromoteRequest', [
   ['force', 1, 'bool', 'one'],
   ['incomplete', 2, 'bool', 'one'],
-  ['dry_run', 3, 'bool', 'one'],
+  ['dry_run', 3, 'bool', 'one', 'GUARD'],
   ['skip_sinks', 4, 'bool', 'one'],
 ]);
 const MirrorPromoteResponse = message('MirrorPromoteResponse', [
   ['mirror', 1, Mirror, 'optional'],
 ]);
 const MirrorDemoteRequest = message('MirrorDemoteRequest', [
-  ['if_cluster', 1, 'text', 'one'],
+  ['if_cluster', 1, 'text', 'one', 'GUARD'],
 ]);
 const MirrorDemoteResponse = message('MirrorDemoteResponse', [
   ['mirror', 1, Mirror, 'optional'],
@@ -1118,7 +1118,7 @@ const ActiveNamespace = message('ActiveNamespace', [
   ['gateway', 8, 'text', 'optional'],
 ]);
 const ActiveAddRequest = message('ActiveAddRequest', [
-  ['namespace', 1, 'text', 'required'],
+  ['namespace', 1, 'text', 'required', 'NAMESPACE'],
 ]);
 const ActiveAddResponse = message('ActiveAddResponse', [
   ['active', 1, ActiveNamespace, 'optional'],
@@ -1128,7 +1128,7 @@ const ActiveListResponse = message('ActiveListResponse', [
   ['namespaces', 1, ActiveNamespace, 'list'],
 ]);
 const ActiveRemoveRequest = message('ActiveRemoveRequest', [
-  ['namespace', 1, 'text', 'required'],
+  ['namespace', 1, 'text', 'required', 'NAMESPACE'],
   ['discard', 2, 'bool', 'one'],
 ]);
 const ActiveRemoveResponse = message('ActiveRemoveResponse', [
@@ -1518,15 +1518,15 @@ const BackupVerifyAllResponse = message('BackupVerifyAllResponse', [
   ['backups', 1, Backups, 'optional'],
 ]);
 const RestoreRequest = message('RestoreRequest', [
-  ['time', 1, 'text', 'one'],
-  ['revision', 2, 'uint64', 'one'],
-  ['backup', 3, 'text', 'one'],
-  ['only_namespace', 4, 'text', 'one'],
-  ['prefix', 5, 'text', 'one'],
+  ['time', 1, 'text', 'one', 'BOUND'],
+  ['revision', 2, 'uint64', 'one', 'BOUND'],
+  ['backup', 3, 'text', 'one', 'BOUND'],
+  ['only_namespace', 4, 'text', 'one', 'BOUND'],
+  ['prefix', 5, 'text', 'one', 'LOWER_BOUND'],
   ['from', 6, 'text', 'one'],
   ['replace', 7, 'bool', 'one'],
   ['all', 8, 'bool', 'one'],
-  ['expected_plan', 9, 'text', 'optional'],
+  ['expected_plan', 9, 'text', 'optional', 'GUARD'],
 ]);
 const RestoreResponse = message('RestoreResponse', [
   ['restore', 1, RestoreState, 'optional'],
@@ -1578,11 +1578,11 @@ const User = message('User', [
   ['username', 1, 'text', 'required'],
   ['roles', 2, 'text', 'list'],
   ['auth_method', 3, 'text', 'one'],
-  ['namespace_prefix', 4, 'text', 'one'],
-  ['namespaces', 5, 'text', 'list'],
-  ['requests_per_second', 6, 'uint32', 'one'],
-  ['bytes_per_second', 7, 'uint64', 'one'],
-  ['watches', 8, 'uint32', 'one'],
+  ['namespace_prefix', 4, 'text', 'one', 'BOUND'],
+  ['namespaces', 5, 'text', 'list', 'BOUND'],
+  ['requests_per_second', 6, 'uint32', 'one', 'BOUND'],
+  ['bytes_per_second', 7, 'uint64', 'one', 'BOUND'],
+  ['watches', 8, 'uint32', 'one', 'BOUND'],
 ]);
 const WhoAmIRequest = message('WhoAmIRequest', []);
 const WhoAmIResponse = message('WhoAmIResponse', [
@@ -1605,7 +1605,7 @@ const RoleListResponse = message('RoleListResponse', [
 const RoleSetRequest = message('RoleSetRequest', [
   ['role', 1, 'text', 'required'],
   ['permissions', 2, 'text', 'list'],
-  ['if_exists', 3, 'bool', 'optional'],
+  ['if_exists', 3, 'bool', 'optional', 'GUARD'],
 ]);
 const RoleSetResponse = message('RoleSetResponse', [
   ['access_revision', 1, 'uint64', 'one'],
@@ -1634,9 +1634,9 @@ const LimitListResponse = message('LimitListResponse', [
   ['access_revision', 2, 'uint64', 'one'],
 ]);
 const LimitSetRequest = message('LimitSetRequest', [
-  ['namespace', 1, 'text', 'required'],
-  ['requests_per_second', 2, 'uint32', 'one'],
-  ['bytes_per_second', 3, 'uint64', 'one'],
+  ['namespace', 1, 'text', 'required', 'NAMESPACE'],
+  ['requests_per_second', 2, 'uint32', 'one', 'RIGHT'],
+  ['bytes_per_second', 3, 'uint64', 'one', 'RIGHT'],
   ['clear', 4, 'text', 'list'],
 ]);
 const LimitSetResponse = message('LimitSetResponse', [
@@ -1645,16 +1645,16 @@ const LimitSetResponse = message('LimitSetResponse', [
 ]);
 const UserSetRequest = message('UserSetRequest', [
   ['username', 1, 'text', 'required'],
-  ['roles', 2, 'text', 'list'],
+  ['roles', 2, 'text', 'list', 'REMOVABLE'],
   ['auth_method', 3, 'text', 'one'],
-  ['namespace_prefix', 4, 'text', 'one'],
-  ['namespaces', 5, 'text', 'list'],
-  ['requests_per_second', 6, 'uint32', 'one'],
-  ['bytes_per_second', 7, 'uint64', 'one'],
-  ['watches', 8, 'uint32', 'one'],
+  ['namespace_prefix', 4, 'text', 'one', 'RIGHT'],
+  ['namespaces', 5, 'text', 'list', 'RIGHT'],
+  ['requests_per_second', 6, 'uint32', 'one', 'RIGHT'],
+  ['bytes_per_second', 7, 'uint64', 'one', 'RIGHT'],
+  ['watches', 8, 'uint32', 'one', 'RIGHT'],
   ['password', 9, 'text', 'one'],
   ['clear', 10, 'text', 'list'],
-  ['if_exists', 11, 'bool', 'optional'],
+  ['if_exists', 11, 'bool', 'optional', 'GUARD'],
 ]);
 const UserSetResponse = message('UserSetResponse', [
   ['access_revision', 1, 'uint64', 'one'],

@@ -1,11 +1,12 @@
 /**
  * Decodes JSON into an API message. Decoding is strict, because ignoring a mistyped field could
  * drop a write's condition or time to live. An unknown name is rejected with the nearest valid one
- * as a hint. A value of the wrong type is rejected too. Throws `FieldError`.
+ * as a hint. A value of the wrong type is rejected too. Null means that a field is not given,
+ * unless its mark refuses that. Throws `FieldError`.
  */
 import { nearestName, parseTime } from '@kvstore/std';
-import { withEmptyFieldsCleared } from '../clearable-fields.ts';
 import { FieldError } from '../field-error.ts';
+import { checkMarks, withEmptyFieldsCleared } from '../marked-fields.ts';
 import { newMessage } from '../protobuf/decode-message.ts';
 import type { FieldSchema, MessageSchema, ScalarKind } from '../schema.ts';
 import { bytesOfText, ENCODING, type Encoding } from './encoding.ts';
@@ -27,6 +28,7 @@ export function decodeJson<M>(
   value: unknown,
   nonBodyFields = NO_NAMES,
 ): M {
+  checkMarks(schema, value);
   const fields = isObject(value) ? withEmptyFieldsCleared(schema, value) : value;
   return decodeObject(schema, fields, '', nonBodyFields) as M;
 }
@@ -61,13 +63,14 @@ function decodeObject(
       refuse(`has ${name} again: it is already set in the URL or a header`);
     const field = schema.byName.get(name);
     if (field !== undefined) {
-      decoded[name] = decodeField(field, value[name], path + name, encoding);
+      if (value[name] !== null)
+        decoded[name] = decodeField(field, value[name], path + name, encoding);
     } else if (name !== ENCODING || !schema.hasBytes) {
       refuse(unknownFieldText(name, bodyFieldsOf(schema, nonBodyFields), path));
     }
   }
   for (const { name, rule, type } of schema.fields) {
-    if (rule === 'required' && !Object.hasOwn(value, name) && !nonBodyFields.has(name))
+    if (rule === 'required' && !isGiven(value[name]) && !nonBodyFields.has(name))
       refuse(`needs ${path}${name}, ${describeType(type)}`);
   }
   return decoded;
@@ -83,7 +86,7 @@ function withJsonAsText(
   path: string,
 ): JsonObject {
   for (const name of ['value', 'number', ENCODING, 'content_encoding']) {
-    if (Object.hasOwn(fields, name)) refuse(`has both ${path}json and ${name}: use only one`);
+    if (isGiven(fields[name])) refuse(`has both ${path}json and ${name}: use only one`);
   }
   fields['value'] =
     storedJson(json) ?? refuse(`has more than ${NESTING_MAX} levels in ${path}json`);
@@ -97,7 +100,7 @@ function bodyFieldsOf({ fields }: MessageSchema, nonBodyFields: Names): readonly
 }
 
 function encodingIn(value: JsonObject, path: string): Encoding {
-  const encoding = Object.hasOwn(value, ENCODING) ? value[ENCODING] : 'utf8';
+  const encoding = value[ENCODING] ?? 'utf8';
   if (encoding === 'utf8' || encoding === 'base64') return encoding;
   return refuse(`needs ${path}${ENCODING}, "utf8" or "base64"`);
 }
@@ -112,20 +115,12 @@ function unknownFieldText(name: string, known: readonly FieldSchema[], path: str
   return `has no field ${JSON.stringify(path + name.slice(0, 64))}; ${hint}`;
 }
 
-/**
- * Decodes one field. Only an optional field accepts null, which leaves it unset. A condition
- * (`if_…`) does not, because the write would then be unconditional.
- */
 function decodeField(
   field: FieldSchema,
   value: unknown,
   path: string,
   encoding: Encoding,
 ): unknown {
-  if (value === null && field.rule === 'optional') {
-    if (!field.name.startsWith('if_')) return undefined;
-    refuse(`has null in ${path}: give the condition a value, or leave it out`);
-  }
   if (field.rule === 'map') return decodeMap(value, path);
   if (field.rule !== 'list') return decodeItem(field.type, value, path, encoding);
   if (!Array.isArray(value)) return refuse(`needs ${path}, a list`);
@@ -188,6 +183,10 @@ function describeType(type: FieldSchema['type']): string {
   if (type === 'double') return 'a number';
   if (type === 'bool') return 'true or false';
   return type === 'time' ? 'a time such as 2026-01-02T03:04:05.678Z' : 'an integer';
+}
+
+function isGiven(value: unknown): boolean {
+  return value !== undefined && value !== null;
 }
 
 function isObject(value: unknown): value is JsonObject {

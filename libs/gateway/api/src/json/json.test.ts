@@ -64,7 +64,7 @@ test.each<[string, string | Buffer, string]>([
   ['a number in a list', '{"conditions":{"mod_revision_in":[1,"2"]}}', 'mod_revision_in[1], an'],
   ['half a surrogate pair', '{"key":"\\ud834"}', 'has half a surrogate pair in key'],
   ['half a pair in a name', '{"tags":{"\\udd1e":""}}', 'has half a surrogate pair in tags'],
-  ['null for a text', '{"key":null}', 'needs key, a string'],
+  ['null for a namespace', '{"namespace":null}', 'namespace is null'],
   ['text that is no base64', '{"value":"a?==","encoding":"base64"}', 'needs value, base64'],
   ['base64 that is cut', '{"value":"aGkhx","encoding":"base64"}', 'needs value, base64'],
   ['another encoding', '{"value":"a","encoding":"hex"}', 'needs encoding, "utf8" or "base64"'],

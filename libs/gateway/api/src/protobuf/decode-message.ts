@@ -9,6 +9,7 @@
 import { DecodeError } from '@kvstore/std';
 import { NO_BYTES, NO_TEXTS } from '../defaults.ts';
 import { FieldError } from '../field-error.ts';
+import { checkMarks } from '../marked-fields.ts';
 import type { EnumSchema, FieldSchema, MessageSchema, ScalarKind } from '../schema.ts';
 import { ProtoReader, WireType } from './proto-reader.ts';
 
@@ -32,6 +33,22 @@ type Fields = Record<string, unknown>;
 export function decodeMessage<M>(schema: MessageSchema<M>, bytes: Buffer): M {
   const message = newMessage(schema) as Fields;
   new MessageReader().read(new ProtoReader(bytes), schema, message);
+  return message as M;
+}
+
+/**
+ * Also checks the marks. The stubs of Go and Python leave out a field that is empty or 0, so this
+ * sees such a value only from libraries that send it.
+ */
+export function decodeRequest<M>(schema: MessageSchema<M>, bytes: Buffer): M {
+  const message = newMessage(schema) as Fields;
+  const reader = new MessageReader();
+  reader.read(new ProtoReader(bytes), schema, message);
+  for (const field of reader.blankFields ?? []) {
+    const { name } = field;
+    if (schema.byName.get(name) === field)
+      checkMarks(schema, { [name]: message[name], clear: message['clear'] });
+  }
   return message as M;
 }
 
@@ -63,6 +80,8 @@ const defaults: Readonly<Record<ScalarKind, unknown>> = {
 };
 
 class MessageReader {
+  /** The marked fields that were sent with an empty text or 0. */
+  blankFields: Set<FieldSchema> | undefined;
   #itemCount = 0;
   #textChars = 0;
 
@@ -87,6 +106,7 @@ class MessageReader {
     } else if (reader.matchOrSkip(wireTypeOf(type))) {
       const isMerged = type === 'time' || (typeof type === 'object' && type.is === 'message');
       into[name] = this.#readValue(reader, field, isMerged ? into[name] : undefined);
+      if (field.mark !== undefined && !into[name]) (this.blankFields ??= new Set()).add(field);
     }
   }
 

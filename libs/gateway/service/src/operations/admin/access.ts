@@ -5,7 +5,7 @@
  *
  * `WhoAmI` is here too. That operation only describes the caller.
  */
-import { CLEARABLE_FIELDS, type Draft, type RequestOf, type User as ShownUser } from '@kvstore/api';
+import type { Draft, RequestOf, User as ShownUser } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import {
   conditionFailed,
@@ -125,7 +125,7 @@ export const accessHandlers = {
   },
   LimitSet: async (request, context) => {
     const { namespace } = request;
-    const changes = namedChanges(request, CLEARABLE_FIELDS.LimitSetRequest);
+    const changes = namedChanges('LimitSet', request);
     if (Object.keys(changes).length === 0) {
       refuseField(
         'requests_per_second or bytes_per_second is required: to remove a limit, list it in clear',
@@ -261,12 +261,12 @@ async function validateAndHashPassword(password: string): Promise<string | undef
 async function userChangeOf(request: RequestOf<'UserSet'>): Promise<UserChange> {
   const { username, auth_method: method, password } = request;
   checkLiteralPrefix(request.namespace_prefix, 'namespace_prefix');
-  const changes = namedChanges(request, CLEARABLE_FIELDS.UserSetRequest);
+  const changes = namedChanges('UserSet', request);
   const hash = await validateAndHashPassword(password);
   const usesPassword = method === '' || method === 'password';
   return {
+    ...(changes as Partial<UserChange>),
     username,
-    ...changes,
     ...(method !== '' && { auth_method: method as AuthMethod }),
     ...(hash !== undefined && usesPassword && { password_hash: hash }),
   };

@@ -2,7 +2,7 @@
  * How much history is kept: `Retention` reads it, `SetRetention` changes it, `Compact` drops
  * history now.
  */
-import { CLEARABLE_FIELDS, type Draft, type RetentionResponse } from '@kvstore/api';
+import type { Draft, RetentionResponse } from '@kvstore/api';
 import { describeHold, LINEARIZABLE, newestStorageOf } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import { HISTORY_AGE_MS_MIN, type RetentionStatus } from '@kvstore/state-machine';
@@ -27,10 +27,9 @@ export const retention: Handler<'Retention'> = async (_request, { client, timeou
 
 export const setRetention: Handler<'SetRetention'> = async (request, context) => {
   const { kv, principal, timeoutMs } = context;
-  const limits = CLEARABLE_FIELDS.SetRetentionRequest;
-  const changes = namedChanges(request, limits);
+  const changes = namedChanges('SetRetention', request);
   // The command replaces the whole rule, so a request has to name both limits.
-  const missing = limits.find((name) => !(name in changes));
+  const missing = ['age_seconds', 'revisions'].find((name) => !(name in changes));
   if (missing !== undefined) {
     refuseField(`${missing} is required: give it a value, or list it in clear for no limit`);
   }

@@ -1,0 +1,93 @@
+/**
+ * Checks the inputs of a mutation against the marks of their requests, before any field runs.
+ *
+ * GraphQL removes an input member whose variable is unset before a resolver sees it. So this file
+ * reads the input from the document's syntax tree, where such a member is present but undefined. A
+ * variable that is null counts as unset too.
+ *
+ * Any other null means "not given", because generated clients send it for every member that is not
+ * set. It is refused only if it leaves a guard empty, or a delete without a lower bound.
+ */
+import {
+  type FieldSchema,
+  type MessageSchema,
+  operationOf,
+  type OperationName,
+  valueFault,
+} from '@kvstore/api';
+import { refuse } from '@kvstore/contract';
+import { valueFromASTUntyped } from 'graphql';
+import type { PreparedOperation } from './execution/execute.ts';
+import { fieldsOf } from './messages.ts';
+import { isMissing, operandFault } from './operands.ts';
+
+type Input = Readonly<Record<string, unknown>>;
+/** The first mistake, as a sentence that begins with its path. */
+type Fault = string | undefined;
+
+/** Throws `FailureException`. */
+export function checkInputs({ plan: { root }, variables }: PreparedOperation): void {
+  if (root.kind !== 'object') return;
+  const values = withNullsUnset(variables ?? {});
+  for (const { name, info } of root.fields) {
+    const argument = info.fieldNodes[0]?.arguments?.find((each) => each.name.value === 'input');
+    if (argument === undefined) continue;
+    const operation = info.fieldName.replace(/^./, (letter) => letter.toUpperCase());
+    const input = valueFromASTUntyped(argument.value, values) as Input;
+    const fault = inputFault(operationOf(operation as OperationName).request, input, 'input');
+    if (fault !== undefined) refuse(`Nothing was written. In ${name}, ${fault}.`);
+  }
+}
+
+function inputFault(schema: MessageSchema, input: Input, path: string): Fault {
+  const fields = fieldsOf(schema);
+  let nullBound: string | undefined;
+  let hasLowerBound = false;
+  for (const name in input) {
+    // The conditions of a transaction's operation have other names than their fields.
+    const field =
+      fields.get(name) ?? (schema.name === 'OperationCondition' ? CONDITION : undefined);
+    if (field?.mark === 'LOWER_BOUND') {
+      if (input[name] === null) nullBound ??= name;
+      else hasLowerBound = true;
+    }
+    if (field === undefined || input[name] === null) continue;
+    const fault = memberFault(field, input[name], `${path}.${name}`);
+    if (fault !== undefined) return fault;
+  }
+  if (nullBound !== undefined && !hasLowerBound)
+    return `${path}.${nullBound} ${valueFault('LOWER_BOUND', null)}`;
+  return operandFault(schema, input, path);
+}
+
+const CONDITION = { mark: 'GUARD_MAY_BE_EMPTY', type: 'bytes' } as const;
+
+function memberFault(
+  { mark, type }: Pick<FieldSchema, 'mark' | 'type'>,
+  value: unknown,
+  path: string,
+): Fault {
+  // A literal of the type `BigInt` may be a string.
+  if (mark === 'EXPIRY' && Number(value) === 0)
+    return `${path} is 0, which would never expire: give it a value, or leave it out. To remove an expiry, use setTtl with removeTtl: true`;
+  const fault = mark && valueFault(mark, value);
+  if (fault !== undefined) return `${path} ${fault}`;
+  if (value === undefined || typeof type !== 'object' || type.is !== 'message') return undefined;
+  // GraphQL accepts a single item in place of a list.
+  const items = (Array.isArray(value) ? value : [value]) as readonly (Input | undefined)[];
+  for (const [at, item = {}] of items.entries()) {
+    const place = items === value ? `${path}[${at}]` : path;
+    const itemFault = inputFault(type, item, place);
+    if (itemFault !== undefined) return itemFault;
+    if (mark !== undefined && Object.values(item).every(isMissing))
+      return `${place} ${valueFault('GUARD', {})}`;
+  }
+  return undefined;
+}
+
+function withNullsUnset(variables: Input): Input {
+  // No prototype, so that `$toString` is unset like any other variable.
+  const values = Object.create(null) as Record<string, unknown>;
+  for (const name in variables) values[name] = variables[name] ?? undefined;
+  return values;
+}
