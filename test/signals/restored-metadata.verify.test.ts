@@ -53,12 +53,12 @@ test('keys keep their versions and times, and replace live ones with a version a
   }
 
   await running.kv.delete('large');
-  for (const key of [...KEYS, 'small']) await running.kv.put(key, 'later');
+  for (const key of [...KEYS, 'small']) await running.kv.put(key, 'later', { ttl: '10m' });
   await run(...restore, '--replace', '--all');
   const withVersions = (...versions: number[]) =>
     expected.map((key, n) => ({ ...key, version: versions[n] }));
   expect(await metadataOf(running.kv)).toEqual(withVersions(3, 5));
-  await running.kv.put('small', 'later');
+  await running.kv.put('small', 'later', { ttl: '10m' });
   await run(...restore, '--replace', '--namespace', 'default');
   expect(await metadataOf(running.kv)).toEqual(withVersions(3, 7));
 });

@@ -90,6 +90,10 @@ export class MemoryKvCluster implements KvCluster, KvAdmin {
   #session = 0;
   #batchNo = 0;
 
+  get machine(): StateMachine {
+    return this.#machine;
+  }
+
   get logTimeMs(): number {
     return this.readGatewayClock();
   }

@@ -65,21 +65,28 @@ export function restoredWhole(past: State): State {
   return { ...past, keys: filter(past.keys, (_, { lease }) => lease === undefined) };
 }
 
-/** The state after a restore of a range. Keys outside the range stay, and so do the keys of live leases. */
+/** The state after a restore of a range. Keys outside the range stay. */
 export function restoredRange(present: State, past: State, { namespace, prefix }: Range): State {
   const isInRange = (id: string): boolean => id.startsWith(idOf(namespace, prefix));
-  const back = filter(restoredWhole(past).keys, isInRange);
-  const kept = filter(present.keys, (id, { lease }) => !isInRange(id) || lease !== undefined);
+  const back = filter(restoredInPlace(present, past).keys, isInRange);
+  const kept = filter(present.keys, (id) => !isInRange(id));
   return { ...present, keys: new Map([...back, ...kept]) };
 }
 
 /**
  * The state after a restore into a running store, which keeps its settings and rules, and the keys
- * of its leases.
+ * that have a lease in either state. A key without a time to live does not get one back.
  */
 export function restoredInPlace(present: State, past: State): State {
-  const leased = filter(present.keys, (_, { lease }) => lease !== undefined);
-  return { ...present, keys: new Map([...restoredWhole(past).keys, ...leased]) };
+  const back = Array.from(restoredWhole(past).keys, ([id, value]) => {
+    const hasTtl = value.hasTtl && (present.keys.get(id)?.hasTtl ?? true);
+    return [id, { ...value, hasTtl }] as const;
+  });
+  const leased = filter(
+    present.keys,
+    (id, { lease }) => (lease ?? past.keys.get(id)?.lease) !== undefined,
+  );
+  return { ...present, keys: new Map([...back, ...leased]) };
 }
 
 export function ruledValues({ keys }: State): readonly Value[] {

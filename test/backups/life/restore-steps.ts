@@ -37,7 +37,10 @@ export async function rollBack(life: Life, range: Range, point: Point): Promise<
   const restored = restoredRange(life.state, point.state, range);
   const ranged = { ...request, prefix: range.prefix };
   if (breachesOf(restored).length > 0) return expectRefusal(life, api, ranged);
-  expect(await api.restore(ranged)).toMatchObject(DONE);
+  const first = await api.restore(ranged);
+  // A restore that would empty the range names the plan that confirms it.
+  const plan = first.outcome === 'EMPTY_SOURCE' && /--plan (\w+)/.exec(first.detail)?.[1];
+  expect(plan ? await api.restore({ ...ranged, expected_plan: plan }) : first).toMatchObject(DONE);
   life.state = restored;
 }
 

@@ -13,6 +13,7 @@ import { CallerFaults } from './callers/caller-faults.ts';
 import { castOf } from './callers/cast.ts';
 import { workDensely } from './callers/dense-phase.ts';
 import { GuestPhase } from './callers/guest-phase.ts';
+import { returnToEarlierState } from './callers/earlier-states.ts';
 import { restoreRunningJobs } from './callers/restored-jobs.ts';
 import { restoreBesideCallers } from './callers/restored-range.ts';
 import { Workload } from './callers/workload.ts';
@@ -131,8 +132,11 @@ class SeedRun {
       await this.#admin.removeLimits(this.#circumstances);
       await bounded('the wait for the watches', workload.untilWatchesAreCurrent());
       await bounded('the count of effects', workload.jobWorkers.checkEffects());
-      if (this.#circumstances.age === 'restored') {
-        const [workers, admin] = [workload.jobWorkers.callers, this.#admin];
+      const workers = workload.jobWorkers.callers;
+      // Only a restored store has backups.
+      const admin = this.#circumstances.age === 'restored' ? this.#admin : undefined;
+      await bounded('the revert', returnToEarlierState(workers[0]!, this.#ownDice(), admin));
+      if (admin !== undefined) {
         await bounded('the restore of jobs', restoreRunningJobs(workers, admin));
         await bounded(
           'the restore of a range',

@@ -158,6 +158,23 @@ export function testFolders({ kv, kvstore, file, started }: Session): void {
     expect(await stored()).toEqual({ db: 1, 'db/x': 2, db2: 2 });
   });
 
+  test('revert needs a flag to empty a folder or to change jobs, and names the revision before a bad one', async () => {
+    const { revision: first } = await kv.put('app/a', 1);
+    await kv.queue('mail', { prefix: 'app/' }).add(1);
+    const { revision: bad } = await kv.put('app/a', 2);
+    const refusals = [
+      [`--revision ${first}`, /the queue "app\/mail\/".*add --allow-jobs/],
+      [`--revision ${first - 1} --allow-jobs`, /deletes all that is there.*add --allow-empty/],
+    ] as const;
+    for (const [flags, message] of refusals) {
+      const { code, notices } = kvstore(`revert app ${flags}`);
+      expect([code, notices]).toEqual([2, expect.stringMatching(message)]);
+    }
+    expect(kvstore(`revert app --revision ${bad}`).notices).toContain(`--revision ${bad - 1}`);
+    expect(kvstore(`revert app --revision ${first} --allow-jobs`).code).toBe(0);
+    expect(await stored()).toEqual({ a: 1 });
+  });
+
   test('a schema refuses the whole folder, and text that it accepts is no lasting difference', async () => {
     await kv.call('SchemaSet', { prefix: 'checked/s/level', schema: '{"enum": ["info"]}' });
     folderOf({ 's.yaml': 'level: loud\nport: 1' });

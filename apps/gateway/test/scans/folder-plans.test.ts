@@ -84,6 +84,17 @@ test('a revert brings back a large value and a time to live, but no key with a l
   );
 });
 
+test('a revert gives the id of a job its earlier expiry, which says that the job is done', async () => {
+  gateway.client.nowMs = Date.now();
+  const { revision } = await kv.put('app/mail/ids/daily', '', { ttl: '1h' });
+  await kv.delete('app/mail/ids/daily');
+  await kv.queue('mail', { prefix: 'app/' }).add(1, { id: 'daily' });
+  await commitPlan(kv, await planRevert(kv, { prefix: 'app/' }, { revision }));
+  expect(await Array.fromAsync(kv.list('app/'))).toMatchObject([
+    { key: 'app/mail/ids/daily', expiresAt: expect.any(Date) as Date },
+  ]);
+});
+
 test('a plan is not written if somebody has written in its folder meanwhile', async () => {
   const { revision } = await kv.put('app/a', 1);
   await kv.put('app/a', 2);

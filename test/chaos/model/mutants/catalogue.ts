@@ -242,6 +242,19 @@ export const MUTANTS: readonly ProductMutant[] = [
     ],
   },
   {
+    id: 'restore-shortens-expiry',
+    title: 'a restore gives a key its earlier expiry, although it was extended since',
+    breaks: ['once'],
+    age: 'restored',
+    edits: [
+      {
+        file: `${CLIENT}/states/key-decision.ts`,
+        find: 'outlivesWanted ? present : wanted',
+        replace: 'wanted',
+      },
+    ],
+  },
+  {
     id: 'restore-deletes-first',
     title: 'a restore deletes a key before it writes the old value',
     breaks: ['once', 'watch'],
