@@ -88,7 +88,9 @@ async function ofKvstore(directory: string, size: Size, teardown: Teardown): Pro
   const [restoreSeconds, next] = await timed('restore and start', async () => {
     const flags = ['--backup-folder', folder, '--data-dir', join(directory, 'second/data')];
     await run(process.execPath, [COMMAND, 'restore', ...flags]);
-    const restored = await startKvstoreNode(join(directory, 'second'), undefined, teardown);
+    const restored = await startKvstoreNode(join(directory, 'second'), undefined, teardown, {
+      KVSTORE_BACKUP_TYPE: 'none',
+    });
     await expectSmallKey(restored);
     return restored;
   });

@@ -100,27 +100,34 @@ test('the mark does not keep a store from taking its first roles from the config
   await expectRefused(optionsOf([]), NEEDS_CREDENTIALS);
 });
 
-test('a backup remembers the token, in both kinds of restore', async () => {
+test('both kinds of restore keep the token and the backups, even to a point from before the token', async () => {
   const folder = join(directory.path, 'backups');
   mkdirSync(folder);
   const withBackups = ['--backup-folder', folder];
+  const early = await during(optionsOf(withBackups), async (node) => {
+    await putSecret(node);
+    expect(backupCommand(node, 'now').status).toBe(0);
+    const kv = new KvClient(node.rest, { timeout: '60s' });
+    const { backups } = await kv.call('BackupList', {}).finally(() => kv.close());
+    return ['--backup', backups?.backups?.[0]?.id ?? ''];
+  });
   await during(optionsOf([...withToken, ...withBackups]), async (node) => {
-    await putSecret(node, AS_OWNER);
     expect(backupCommand(node, 'now', '--token-file', withToken[1]!).status).toBe(0);
   });
 
   const dataDir = join(directory.path, 'from-files', 'data');
-  const fromFiles = await runCli(['restore', '--data-dir', dataDir, ...withBackups]);
+  const fromFiles = await runCli(['restore', '--data-dir', dataDir, ...withBackups, ...early]);
   expect(fromFiles.stderr).toContain('This store needs credentials');
-  await expectRefused(optionsOf([], 'from-files'), NEEDS_CREDENTIALS);
+  await expectRefused(optionsOf(withToken, 'from-files'), /no destination is set now/);
+  await expectRefused(optionsOf(['--backup-type', 'none'], 'from-files'), NEEDS_CREDENTIALS);
 
   await during(optionsOf(withBackups, 'running'), async (node) => {
-    expect(backupCommand(node, 'restore', '--namespace', 'default')).toMatchObject({
+    expect(backupCommand(node, 'restore', '--namespace', 'default', ...early)).toMatchObject({
       status: 1,
       stderr: expect.stringContaining('the keys of this backup needed credentials') as string,
     });
     expect(await statusOfRead(node)).toBe(404);
-    expect(backupCommand(node, 'restore')).toMatchObject({
+    expect(backupCommand(node, 'restore', ...early)).toMatchObject({
       status: 0,
       stderr: expect.stringMatching(NEEDS_CREDENTIALS) as string,
     });

@@ -130,7 +130,7 @@ test('a point after the backup equals its restore through the log, also on nodes
   expect(expected.sinks).toEqual(['old paused']);
   await byLog.stop();
 
-  const node = await start('files');
+  const node = await start('files', '--backup-type', 'none');
   const found = await contentOf(node.rest);
   expect(found).toMatchObject(expected);
   expect(found.expiries.filter((at, n) => !(Math.abs(at - expiries[n]!) <= 2_000))).toEqual([]);
@@ -140,7 +140,7 @@ test('a point after the backup equals its restore through the log, also on nodes
 
   const dataDir = path('files', 'data');
   expect(await ClusterProcess.commandOn(dataDir, 'adopt')).toMatchObject({ code: 0 });
-  const cluster = await ClusterProcess.start({ dataDir });
+  const cluster = await ClusterProcess.start({ dataDir, env: { KVSTORE_BACKUP_TYPE: 'none' } });
   for (const words of [['add'], ['add'], ['remove', 'node-1']]) {
     expect(await cluster.command(...words)).toMatchObject({ code: 0 });
   }
@@ -169,7 +169,7 @@ test('a kill or a damaged file leaves nothing that serves, and the next restore 
   }
   if (!existsSync(join(data, 'standalone')))
     expect(await restore('new')).toMatchObject({ code: 0 });
-  await expectMarkers((await start('new')).rest, 'first');
+  await expectMarkers((await start('new', '--backup-type', 'none')).rest, 'first');
 
   const [cluster = ''] = readdirSync(path('backups')).filter((name) =>
     existsSync(path('backups', name, 'files')),

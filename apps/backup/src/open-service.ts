@@ -162,6 +162,7 @@ export async function openService(
       roomBytes:
         'folder' in settings.target ? folderRoom(admin, settings.target.folder) : undefined,
       isHalfRestored: async () => (await restores.unfinished()).length > 0,
+      readProtection: () => restores.protection(),
     }),
     schedule,
     retention,

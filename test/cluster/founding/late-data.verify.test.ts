@@ -69,7 +69,8 @@ test.each([
     }
 
     await holder.kill();
-    holder.start(START.command(holder, machines));
+    const { app, env } = START.command(holder, machines);
+    holder.start({ app, env: { ...env, KVSTORE_BACKUP_TYPE: 'none' } });
     await untilThreeVote();
     for (const machine of machines) {
       await eventually(`machine ${machine.number} has the key`, async () => {

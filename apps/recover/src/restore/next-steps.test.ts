@@ -1,4 +1,4 @@
-import { nextSteps } from './next-steps.ts';
+import { nextSteps, withDestination } from './next-steps.ts';
 
 test.each([
   [{}, /start --data-dir=new\nA backup has no token.*other machines empty/s, 'init'],
@@ -10,4 +10,12 @@ test.each([
   const text = nextSteps({ dataDir: 'new', ...config }, ['--data-dir=new']).join('\n');
   expect(text).toMatch(expected);
   expect(text).not.toContain(unexpected);
+});
+
+test('the start command names the whole destination, also if variables have given it', () => {
+  const target = { bucket: 'backups', endpoint: 'http://s3.test' };
+  expect(withDestination(['--backup-bucket=backups'], { target })).toEqual([
+    '--backup-bucket=backups',
+    '--backup-endpoint=http://s3.test',
+  ]);
 });

@@ -19,6 +19,8 @@ import {
   type RestoreFilesOptions,
 } from '@kvstore/backup';
 import {
+  type Config,
+  inheritBackups,
   keepDataOutOfGit,
   RECOVERED_FOLDER,
   RESTORING_FOLDER,
@@ -29,6 +31,7 @@ import type { Keyring } from '@kvstore/encryption';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { writeGitIgnore } from '@kvstore/files';
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
+import { BACKUP_STATE_FOLDER } from '@kvstore/process';
 import { acquireDirectoryLock } from '@kvstore/sqlite';
 import type { NodeId } from '@kvstore/std';
 import { createSingleNodeCluster } from '../new-cluster.ts';
@@ -42,6 +45,8 @@ export interface RestoreOptions extends Omit<RestoreFilesOptions, 'store'> {
   readonly node: NodeId;
   /** If set, the new data is encrypted. */
   readonly keyring: Keyring | undefined;
+  /** The new node remembers its options for backups. */
+  readonly config: Config;
 }
 
 /** If the restore fails, the data directory serves what it would have served before. */
@@ -95,9 +100,12 @@ async function build(newNodeFolder: string, options: RestoreOptions): Promise<Re
     { ...restored, epoch: 0 },
     keyring,
   );
+  inheritBackups(options.config, join(newNodeFolder, BACKUP_STATE_FOLDER));
   copyOwnership(dataDir, newNodeFolder);
   await sync(
-    ...['storage/g0', 'storage', 'consensus', ''].map((folder) => join(newNodeFolder, folder)),
+    ...['storage/g0', 'storage', 'consensus', BACKUP_STATE_FOLDER, ''].map((folder) =>
+      join(newNodeFolder, folder),
+    ),
   );
   return restored;
 }

@@ -16,7 +16,7 @@ import { configureOutbound, nodeIdOf, openKeyring } from '@kvstore/process';
 import { assert } from '@kvstore/std';
 import { explainError } from '../failure.ts';
 import { HELP, parseOptions, type RestorePoint } from './arguments.ts';
-import { nextSteps } from './next-steps.ts';
+import { nextSteps, withDestination } from './next-steps.ts';
 import { listText, progressReporter, resultText } from './report.ts';
 import { restore } from './restore.ts';
 
@@ -76,13 +76,16 @@ async function run(
       cluster: config.cluster,
       node,
       keyring,
+      config,
       target,
       keys: destination.keys,
       request: { ...point, isProtected: isProtected(config) },
       progress,
     }).finally(() => progress.end());
     for (const warning of restored.warnings) notice(`warning: ${warning}`);
-    process.stdout.write(resultText(restored, nextSteps(config, nodeFlags)));
+    process.stdout.write(
+      resultText(restored, nextSteps(config, withDestination(nodeFlags, destination))),
+    );
   } catch (error) {
     throw error instanceof BackupError ? withCopyHint(error, config) : explainError(error, dataDir);
   } finally {

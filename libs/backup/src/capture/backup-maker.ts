@@ -28,6 +28,7 @@ export interface BackupMakerOptions extends Pick<
   readonly fetchCommitIndex: () => Promise<number>;
   /** Whether a restore is unfinished. None runs while a backup is made. */
   readonly isHalfRestored?: () => Promise<boolean>;
+  readonly readProtection?: () => Promise<BackupRecord['protection']>;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly cluster: BackupRecord['cluster'];
@@ -165,12 +166,15 @@ export class BackupMaker {
       }
       const { sentBytes, ...snapshot } = uploaded;
       const time = new Date(timeMs).toISOString();
+      // It is read after the snapshot, so that the log after the backup has every later change.
+      const protection = await this.#options.readProtection?.();
       const record: BackupRecord = {
         ...snapshot,
         cluster,
         version,
         time,
         ...(isHalfRestored && { isHalfRestored }),
+        ...(protection && { protection }),
       };
       await repository.writeAbout({ name: cluster.name, version });
       await repository.backups.finish(record);

@@ -25,6 +25,13 @@ export interface Verification {
   readonly how: string;
 }
 
+export interface Protection {
+  /** The revision of the access rules that this describes. */
+  readonly rulesRevision: number;
+  /** Whether they have users, or the mark that the store needs credentials. */
+  readonly needsCredentials: boolean;
+}
+
 export interface BackupRecord {
   readonly id: string;
   readonly cluster: { readonly id: string; readonly name: string };
@@ -48,6 +55,8 @@ export interface BackupRecord {
   readonly keyId?: string | undefined;
   /** Set if a restore into the cluster was unfinished. */
   readonly isHalfRestored?: boolean | undefined;
+  /** Absent before version 0.8.0, and if the access rules could not be read. */
+  readonly protection?: Protection | undefined;
   readonly verified?: Verification | undefined;
 }
 
@@ -73,6 +82,7 @@ export const recordSchema: z.ZodType<BackupRecord> = z.looseObject({
   files: z.array(z.looseObject({ sha256, bytes: count })),
   keyId: z.string().optional(),
   isHalfRestored: z.boolean().optional(),
+  protection: z.looseObject({ rulesRevision: count, needsCredentials: z.boolean() }).optional(),
   verified: z.looseObject({ time, how: z.string() }).optional(),
 });
 

@@ -1,6 +1,7 @@
 /**
  * Estimates the highest revision and the highest id (such as a lease id) that the old cluster
- * issued, even after the restored point. The restored cluster must not reuse them.
+ * issued, even after the restored point. The restored cluster must not reuse them. The same scan
+ * finds out whether the old cluster needed credentials in the end (`source-protection.ts`).
  *
  * A restore adds a safety margin to the revision, which covers ordinary writes, so they are not
  * counted here. But the old cluster's revision may also have jumped ahead, for example in a
@@ -15,13 +16,15 @@ import { decodeBatch, decodeEntryBody } from '@kvstore/contract';
 import { type Command, FeatureLevelError, type StateMachine } from '@kvstore/state-machine';
 import { logIndex, type LogIndex, revision, type Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
-import type { BackupRecord } from '../repository/backup-record.ts';
+import type { BackupRecord, Protection } from '../repository/backup-record.ts';
 import { entriesSince } from '../scratch/entries-since.ts';
 import type { SourceCluster } from './restore-source.ts';
+import { protectionAfter } from './source-protection.ts';
 
 export interface LastIssued {
   readonly revision: Revision;
   readonly lastId: number;
+  readonly protection: Protection;
 }
 
 /**
@@ -45,7 +48,11 @@ export async function findLastIssued(
   // backups until the next write say 500, whether made before or after the jump. So the scan starts
   // at the newest backup that says less. `source.backups` is sorted newest first.
   const earlier = source.backups.find((each) => each.revision < highestRecorded);
-  const afterIndex = logIndex(Math.max(machine.appliedIndex, earlier?.position.index ?? 0));
+  // Only the log has the changes of the access rules since the last backup that records them.
+  const recorded = source.backups.find((each) => each.protection !== undefined);
+  const knownIndex = Math.min(earlier?.position.index ?? 0, recorded?.position.index ?? 0);
+  const afterIndex = logIndex(Math.max(machine.appliedIndex, knownIndex));
+  let protection = recorded?.protection ?? { rulesRevision: 0, needsCredentials: false };
   let highest = Math.max(highestRecorded, machine.revision);
   let { lastId } = machine;
   for await (const commands of readableCommands(source, backup, afterIndex)) {
@@ -53,9 +60,10 @@ export async function findLastIssued(
     for (const command of commands) {
       highest = Math.max(highest, revisionSkippedTo(command));
       lastId = Math.max(lastId, idSkippedTo(command));
+      protection = protectionAfter(protection, command);
     }
   }
-  return { revision: revision(highest), lastId };
+  return { revision: revision(highest), lastId, protection };
 }
 
 /** Returns 0 for a command that skips no revisions. */

@@ -31,7 +31,7 @@ export function checkEmptySource(
     throw new BackupError(
       'NO_KEYS',
       'neither the store nor that state of the backup has keys there',
-      'Check the namespace and the prefix, which is literal text, or choose an earlier state.',
+      'Check the prefix, which is literal text, and the namespace, or choose an earlier state.',
     );
   }
   if (deletedKeys === 0 || kind === 'restore-preview' || expectedPlan !== undefined) return;

@@ -29,6 +29,7 @@ import { findSourceCluster, type SourceOptions } from './restore-source.ts';
 import { settingsOf } from './run-restore.ts';
 import { halfRestoredWarnings } from './unfinished-restores.ts';
 import { planSettings, protectionOf, type Settings } from './settings-plan.ts';
+import { withProtection } from './source-protection.ts';
 
 export interface RestoreFilesOptions
   extends Pick<SourceOptions, 'target' | 'keys'>, Pick<RebuildOptions, 'progress'> {
@@ -81,7 +82,11 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
       { definitions: async () => [] },
       /* isFullRestore */ true,
     );
-    const backupSettings = settingsOf(scratch);
+    // The new cluster's revisions and ids start above all those that the original cluster is known
+    // to have issued.
+    const issued = await findLastIssued(source, backup, scratch.machine, signal);
+    const pointSettings = settingsOf(scratch);
+    const backupSettings = withProtection(pointSettings, issued.protection);
     const { outcome } = planSettings(
       backupSettings,
       EMPTY_CLUSTER_SETTINGS,
@@ -92,14 +97,13 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
       definitionsIn(scratch),
       scratch.definitionKinds,
     );
-    // The new cluster's revisions and ids start above all those that the original cluster is known
-    // to have issued.
-    const issued = await findLastIssued(source, backup, scratch.machine, signal);
     const newRevision = revision(firstRevisionAfter(issued.revision));
     const logTime = logTimeMs(Math.floor(store.clock.wallMs()));
     const idBase = idBaseAfter(issued.lastId, randomInt);
     const { featureLevel } = scratch.machine;
-    const counts = await scratch.startOver({ revision: newRevision, idBase, logTime });
+    const accessRules =
+      backupSettings === pointSettings ? undefined : backupSettings.access.document;
+    const counts = await scratch.startOver({ revision: newRevision, idBase, logTime, accessRules });
     const time = new Date(rebuilt.logTime).toISOString();
     return {
       ...counts,

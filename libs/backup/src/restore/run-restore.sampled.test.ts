@@ -630,6 +630,25 @@ describe('of a backup with users', () => {
   });
 });
 
+test.each([
+  ['the mark', { needs_credentials: true }, true],
+  ['a user', { users: [{ name: 'ann' }] }, true],
+  ['neither', {}, false],
+])(
+  'a point from before %s is restored with the protection of the newest state',
+  async (_, later, isMarked) => {
+    const from = new MemoryTarget();
+    const source = await TestHistory.begin(13);
+    await source.write(5);
+    const early = await source.backup();
+    await source.rule(encodeUtf8(JSON.stringify({ users: [], roles: [], ...later })));
+    const [record] = await archive(from, OLD, source, [early]);
+    await source.close();
+    await restore({ backup: record!.id }, undefined, from);
+    expect(decodeUtf8(cluster.access.document).includes('"needs_credentials":true')).toBe(isMarked);
+  },
+);
+
 test('the mark that a store needs credentials comes back after the last key', async () => {
   const rules = { users: [], roles: [{ name: 'app' }], limits: [] };
   const from = new MemoryTarget();

@@ -39,6 +39,7 @@ import { findSourceCluster, type SourceCluster, type SourceOptions } from './res
 import type { RestoreTarget } from './restore-target.ts';
 import type { Settings } from './settings-plan.ts';
 import { skipAhead } from './skip-ahead.ts';
+import { withProtection } from './source-protection.ts';
 import {
   choiceOf,
   clearMarks,
@@ -104,7 +105,8 @@ export function settingsOf(scratch: ScratchStore): Settings {
 interface Prepared {
   readonly source: UnfinishedRestore['source'];
   readonly plan: RestorePlan;
-  /** Undefined if the backup is this cluster's own, or the cluster has already skipped past them. */
+  readonly settings: Settings;
+  /** Undefined if the backup is this cluster's own. */
   readonly issuedBySource: LastIssued | undefined;
   readonly skipsRevisions: boolean;
   readonly startRevision: number;
@@ -233,11 +235,12 @@ class RestoreRun {
     const { cluster, clusterId, progress, room, signal } = this.#options;
     const { source, backup, revision } = rebuilt;
     const scratch = this.#scratch;
-    if (!this.#isFull) await expectProtected(settingsOf(scratch), cluster, this.#request);
     const issuedBySource =
-      progress.checkpoint.hasSkipped === true || source.id === clusterId
+      source.id === clusterId
         ? undefined
         : await findLastIssued(source, backup, scratch.machine, signal);
+    const settings = withProtection(settingsOf(scratch), issuedBySource?.protection);
+    if (!this.#isFull) await expectProtected(settings, cluster, this.#request);
     const skipsRevisions = this.#isFull || (await cluster.isNew());
     const current = await cluster.revision();
     const { startRevision = current, keepsCreation = skipsRevisions || current >= revision } =
@@ -287,13 +290,21 @@ class RestoreRun {
       this.#warnings.push(...lostOrderWarnings(ordered));
     }
     const restored = { history: source.id, revision };
-    return { source: restored, plan, issuedBySource, skipsRevisions, startRevision, keepsCreation };
+    return {
+      source: restored,
+      plan,
+      settings,
+      issuedBySource,
+      skipsRevisions,
+      startRevision,
+      keepsCreation,
+    };
   }
 
   /** Steps 3 and 4. */
   async #change(prepared: Prepared): Promise<void> {
     const { cluster, clusterId, progress, signal } = this.#options;
-    const { source, plan, startRevision, keepsCreation } = prepared;
+    const { source, plan, settings, startRevision, keepsCreation } = prepared;
     const scratch = this.#scratch;
     const { namespace, prefix } = this.#request;
     const { undo = this.#unfinished?.undo ?? { history: clusterId, revision: startRevision } } =
@@ -308,14 +319,14 @@ class RestoreRun {
     if (progress.checkpoint.hasSkipped !== true) {
       // Users and roles come before the keys, so that those are never readable without credentials.
       const plannedDefinitions = await planDefinitions(scratch, cluster, this.#isFull);
-      await restoreSettings(settingsOf(scratch), cluster, progress, plannedDefinitions);
+      await restoreSettings(settings, cluster, progress, plannedDefinitions);
       await skipAhead(cluster, progress, prepared.skipsRevisions, prepared.issuedBySource);
     }
     const failure = await restoreKeys(plan, { cluster, progress, keepsCreation, signal });
     if (this.#isFull) await this.#copyDefinitions();
     // What clients have written meanwhile is newer than the restore, and so leaves nothing to finish.
     if (failure?.code !== 'REFUSED') await clearMarks(cluster, this.#request);
-    if (this.#isFull) await restoreMark(settingsOf(scratch), cluster);
+    if (this.#isFull) await restoreMark(settings, cluster);
     if (failure !== undefined) throw failure;
     progress.update({ newRevision: await cluster.revision() });
   }

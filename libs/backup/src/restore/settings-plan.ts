@@ -66,7 +66,7 @@ export function planSettings(
 }
 
 /** What protects the keys of a store, apart from the configuration of its gateways. */
-export function protectionOf(settings: Settings, owner: 'backup' | 'cluster') {
+export function protectionOf(settings: Pick<Settings, 'access'>, owner: 'backup' | 'cluster') {
   const { users, needs_credentials: isMarked = false } = rulesOf(settings, owner);
   return { hasUsers: users.length > 0, isMarked };
 }
@@ -140,7 +140,7 @@ function hasCustomRetention({ retention: { ageMs, revisions } }: Settings): bool
   return ageMs !== DEFAULT_RETENTION.ageMs || revisions !== DEFAULT_RETENTION.revisions;
 }
 
-function rulesOf({ access }: Settings, owner: string): Rules {
+function rulesOf({ access }: Pick<Settings, 'access'>, owner: string): Rules {
   if (access.revision === 0) return { users: [], roles: [], limits: [] };
   try {
     return rulesSchema.parse(JSON.parse(decodeUtf8(access.document)));

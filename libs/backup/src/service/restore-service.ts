@@ -11,7 +11,7 @@
  * can arrive between the two.
  */
 import { join } from 'node:path';
-import { Definitions, type LogClock } from '@kvstore/cluster-client';
+import { Definitions, LINEARIZABLE, type LogClock } from '@kvstore/cluster-client';
 import {
   type CancelRequest,
   failure,
@@ -24,12 +24,14 @@ import type { ApplyFeature } from '@kvstore/state-machine';
 import type { Clock, Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import type { BackupKey } from '../objects/backup-key.ts';
+import type { Protection } from '../repository/backup-record.ts';
 import { type ClusterCalls, RESTORE_ORIGIN, unavailableError } from '../restore/cluster-writes.ts';
 import { ClusterTarget } from '../restore/cluster-target.ts';
 import { Retrier } from '../restore/retry.ts';
 import { hasEnded, readCheckpoint, type RestoreCheckpoint } from '../restore/restore-checkpoint.ts';
 import { RestoreProgress } from '../restore/restore-progress.ts';
 import { removeScratch, type RestoreOptions, runRestore } from '../restore/run-restore.ts';
+import { protectionIn } from '../restore/source-protection.ts';
 import {
   clearMarks,
   decodeMarks,
@@ -176,6 +178,16 @@ export class RestoreService {
     const found = await definitions.list(UNFINISHED_RESTORE_KIND, MARKS_TIMEOUT_MS, EVENTUAL);
     if (!isFailure(found)) this.#lastUnfinished = decodeMarks(found).map(describeUnfinished);
     return this.#lastUnfinished;
+  }
+
+  /** Returns undefined without an answer. A restore then finds the protection in the log. */
+  async protection(): Promise<Protection | undefined> {
+    const answer = await this.#options.client.query(
+      { kind: 'access' },
+      LINEARIZABLE,
+      MARKS_TIMEOUT_MS,
+    );
+    return isFailure(answer) ? undefined : protectionIn(answer.result);
   }
 
   /**

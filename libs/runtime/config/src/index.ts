@@ -12,6 +12,7 @@ export type { Arguments, Option, Options } from './arguments.ts';
 export {
   BACKUP_CLAIM_FILE,
   hasBackups,
+  inheritBackups,
   refuseLostAudit,
   refuseLostBackupOptions,
   refuseLostBackups,

@@ -13,6 +13,8 @@ type Destination = Pick<Config, 'backupType' | 'backupFolder' | 'backupBucket'>;
 /** The backup service writes it once it has begun to write to a destination. */
 export const BACKUP_CLAIM_FILE = 'history.json';
 
+const RESTORED_FILE = 'restored';
+
 export function hasBackups({ backupType, backupFolder, backupBucket }: Destination): boolean {
   return backupType !== 'none' && (backupType ?? backupFolder ?? backupBucket) !== undefined;
 }
@@ -20,10 +22,10 @@ export function hasBackups({ backupType, backupFolder, backupBucket }: Destinati
 /** `folder` is where a backup service keeps its state. Throws `StartError`. */
 export function refuseLostBackups(config: Destination, folder: string): void {
   if (hasBackups(config) || config.backupType === 'none') return;
-  if (!existsSync(join(folder, BACKUP_CLAIM_FILE))) return;
+  if (![BACKUP_CLAIM_FILE, RESTORED_FILE].some((name) => existsSync(join(folder, name)))) return;
   throw new StartError(
     'CONFIGURATION',
-    `this data directory has made backups (${folder}), but no destination is set now`,
+    `this store has made backups (${folder}), but no destination is set now`,
     'Set backup_folder or backup_bucket again. To run without backups, set backup_type to none (KVSTORE_BACKUP_TYPE=none).',
   );
 }
@@ -44,6 +46,13 @@ export function refuseLostBackupOptions(config: Config, folder: string): void {
     loss: 'the backups of this data directory are copied, but backup.copy_to is not set now',
     remedy: `Set backup_copy_folder or backup_copy_bucket again. To end the copies, delete ${copied}.`,
   });
+}
+
+/** Makes a restored store require the backups of its source, as if it had made them itself. */
+export function inheritBackups(config: Config, folder: string): void {
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  writeFileSync(join(folder, RESTORED_FILE), '');
+  refuseLostBackupOptions(config, folder);
 }
 
 /** `folder` is that of a node. Throws `StartError`. */

@@ -2,7 +2,7 @@
  * process: the common setup of every process of a cluster: memory, data directory, secret,
  * connections and monitoring.
  */
-export { BackupThread } from './backup-thread.ts';
+export { BACKUP_STATE_FOLDER, BackupThread } from './backup-thread.ts';
 export { refuseLostSettings } from './refuse-lost-settings.ts';
 export type { BackupThreadData, FromBackupThread, ToBackupThread } from './backup-thread.ts';
 export { DataEncryption } from './encryption/data-encryption.ts';

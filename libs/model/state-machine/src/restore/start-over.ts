@@ -35,6 +35,8 @@ export interface NewStart {
   /** New ids of sessions, leases and uploads are above this number (`ids.ts`). */
   readonly idBase: number;
   readonly logTime: LogTimeMs;
+  /** Replaces the document of the access rules. */
+  readonly accessRules?: Uint8Array | undefined;
 }
 
 export interface StartedOver {
@@ -60,7 +62,7 @@ const STORE_KEYS_PER_PAGE = 128;
 export function* startOver(
   baseStore: OrderedStore,
   features: readonly ApplyFeature[],
-  { revision: firstRevision, idBase, logTime: now }: NewStart,
+  { revision: firstRevision, idBase, logTime: now, accessRules }: NewStart,
 ): Generator<void, StartedOver, void> {
   const state = SystemState.load(baseStore);
   // After an earlier restore, derived data was computed from the adjusted records.
@@ -132,6 +134,7 @@ export function* startOver(
   state.featureLevel = Math.max(state.featureLevel, LEVEL_FLOOR);
   // The last step jumps to the new ids and the first revision. That drops all history.
   keyspace.skipIdsTo(idBase);
+  if (accessRules !== undefined) keyspace.access.replace(accessRules, 'restore');
   retention.jumpToRevision(firstRevision);
   retention.setRule(retentionRule);
   keyspace.features.startedOver('restore-from-files');
