@@ -74,7 +74,7 @@ export class ReadIndexMerger {
     );
     for (const requestsToLeader of alike.values()) {
       // Forward one request for the group.
-      const { subject, payload, timeoutMs } = requestsToLeader[0]!;
+      const { subject, payload, timeoutMs } = requestsToLeader[0] as HeldRequest;
       const reply = this.#bus.request(subject, payload, timeoutMs);
       for (const { resolve } of requestsToLeader) resolve(reply);
     }
