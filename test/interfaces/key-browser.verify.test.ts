@@ -528,7 +528,10 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await holds(`document.querySelector('[name=namespace]').placeholder === 'default'`);
     await page.click('Restore');
     await page.shows('This writes 1 key and deletes 0 keys.');
-    expect((await client.get('app/a'))?.value).toBe('new');
+    await client.put('app/late', 'unseen');
+    await page.click('Yes, restore');
+    await page.shows(/Nothing was changed.* This writes 1 key and deletes 1 key\./);
+    expect([(await client.get('app/a'))?.value, await client.count('app/')]).toEqual(['new', 2]);
     await page.click('Yes, restore');
     await page.shows('done. Restored 1 key as of');
     await page.look('restore');

@@ -1,5 +1,5 @@
 /** The form that starts a restore, and the restore's progress display. */
-import type { ReplyOf, RequestOf } from '@kvstore/client';
+import { KvError, type ReplyOf, type RequestOf } from '@kvstore/client';
 import { checkReplacedPrefix } from '@kvstore/client/folders';
 import { useState } from 'preact/hooks';
 import { ActionOutcome, ConfirmDialog, Field, Form, Message, Select } from '../parts/controls.tsx';
@@ -21,11 +21,16 @@ interface Question {
   readonly request: Request;
   /** The result of the request's dry run. */
   readonly preview: State;
+  /** Whether the user has confirmed other changes before, which were not made. */
+  readonly isRepeated?: boolean;
 }
 
 const POLL_MS = 300;
 
-/** Makes a dry run first, so that the question can say what will change. */
+/**
+ * Makes a dry run first, so that the question can say what will change. The restore makes exactly
+ * those changes. If they are no longer the right ones, the question is asked again.
+ */
 export function RestoreForm({ session: { kv }, backups = [], onStarted }: RestoreProps) {
   // The restore point: 'time' for an entered time, 'latest', or a backup id.
   const [point, setPoint] = useState('time');
@@ -56,8 +61,10 @@ export function RestoreForm({ session: { kv }, backups = [], onStarted }: Restor
         return setQuestion({ request, preview });
       return `Nothing to restore: ${describeKeys(request)} are as they were at ${formatTime(preview.source?.time)}.`;
     });
-  const start = async (confirmed: Request): Promise<void> =>
-    void (await kv.call('Restore', confirmed, { timeout: '60s' }));
+  const start = async ({ request, preview }: Question): Promise<void> => {
+    if (await restoreAsPlanned(kv, { ...request, expected_plan: preview.plan ?? '' })) clear();
+    else setQuestion({ request, preview: await dryRun(kv, request), isRepeated: true });
+  };
   return (
     <section aria-label="Restore">
       <h2>Restore</h2>
@@ -89,7 +96,7 @@ export function RestoreForm({ session: { kv }, backups = [], onStarted }: Restor
         <ConfirmDialog
           text={textOf(question)}
           answer="restore"
-          onConfirm={() => action.run(() => start(question.request), clear)}
+          onConfirm={() => action.run(() => start(question))}
           onClose={() => setQuestion(undefined)}
         />
       )}
@@ -103,13 +110,31 @@ async function dryRun(kv: Session['kv'], request: Request): Promise<State> {
   let { restore: state = {} } = await kv.call('RestorePreview', request, { timeout: '60s' });
   const { since } = state;
   while (isRunning(state)) {
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    await pause();
     state = (await kv.call('BackupList', {})).backups?.restore_preview ?? {};
     if (state.since !== since) throw new Error('The comparison was interrupted. Try again.');
   }
   if (state.trouble) throw new Error(`${state.trouble.message}. ${state.trouble.remedy ?? ''}`);
   return state;
 }
+
+/** Resolves once the restore begins to change keys, or to false if it would make other changes. */
+async function restoreAsPlanned(kv: Session['kv'], request: Request): Promise<boolean> {
+  try {
+    let { restore: state = {} } = await kv.call('Restore', request, { timeout: '60s' });
+    const { since } = state;
+    while (isRunning(state) && state.phase !== 'copying' && state.since === since) {
+      await pause();
+      state = (await kv.call('BackupList', {})).backups?.restore ?? {};
+    }
+    return state.trouble?.code !== 'PLAN_CHANGED';
+  } catch (error) {
+    if (KvError.is(error) && error.details['reason'] === 'PLAN_CHANGED') return false;
+    throw error;
+  }
+}
+
+const pause = () => new Promise((resolve) => setTimeout(resolve, POLL_MS));
 
 export function isRunning({ phase }: State): boolean {
   return phase !== 'done' && phase !== 'failed';
@@ -120,10 +145,11 @@ function describeKeys({ only_namespace: namespace, prefix }: Request): string {
   return namespace ? `all keys of ${namespace}` : 'the whole store';
 }
 
-function textOf({ request, preview }: Question): string {
+function textOf({ request, preview, isRepeated }: Question): string {
   const { source, written_keys: written = 0, deleted_keys: deleted = 0 } = preview;
   const point = request.backup ? `backup ${request.backup}` : formatTime(source?.time);
-  return `Restore ${describeKeys(request)} to ${point}? This writes ${plural(written, 'key')} and deletes ${plural(deleted, 'key')}.`;
+  const cause = isRepeated ? 'Nothing was changed: somebody has written there meanwhile. ' : '';
+  return `${cause}Restore ${describeKeys(request)} to ${point}? This writes ${plural(written, 'key')} and deletes ${plural(deleted, 'key')}.`;
 }
 
 interface ProgressProps {

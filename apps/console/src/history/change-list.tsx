@@ -1,10 +1,9 @@
 /** Changed keys, each with its difference. Values are read only when a key is expanded. */
-import { type Entry, KvError } from '@kvstore/client';
+import { KvError } from '@kvstore/client';
 import { diffLines } from 'diff';
 import { useState } from 'preact/hooks';
 import { linkTo } from '../keys/address.ts';
-import { ABSENT, storedState } from '../keys/key-state.ts';
-import { LineDifference } from '../keys/line-difference.tsx';
+import { StateDifference, type States } from '../keys/state-difference.tsx';
 import { Badge, ErrorNotice, Field } from '../parts/controls.tsx';
 import { formatCount } from '../parts/format.ts';
 import { useLoaded } from '../parts/hooks.ts';
@@ -14,8 +13,7 @@ export interface ShownChange {
   /** What happens to the key, as a word for the user. */
   readonly verb: string;
   readonly effect: 'create' | 'update' | 'remove';
-  /** An entry is undefined where the key does not exist. */
-  readonly read: () => Promise<readonly [before: Entry | undefined, after: Entry | undefined]>;
+  readonly read: () => Promise<States>;
 }
 
 interface ChangeListProps {
@@ -92,19 +90,5 @@ function KeyDifference({ change }: { change: ShownChange }) {
     return <p class="faint">History no longer has these values.</p>;
   if (error !== undefined) return <ErrorNotice of={error} />;
   if (value === undefined) return <p class="faint">Loading.</p>;
-  const [before, after] = value;
-  const [from, to] = [before ? storedState(before) : ABSENT, after ? storedState(after) : ABSENT];
-  const isUpdate = before !== undefined && after !== undefined;
-  if (!isUpdate && from.value === to.value) return <p class="faint">The value is empty.</p>;
-  const hasNewMetadata = isUpdate && from.metadata !== to.metadata;
-  return (
-    <>
-      {(from.value !== to.value || !hasNewMetadata) && (
-        <LineDifference from={from.value} to={to.value} diffLines={diffLines} />
-      )}
-      {hasNewMetadata && (
-        <LineDifference from={from.metadata} to={to.metadata} diffLines={diffLines} />
-      )}
-    </>
-  );
+  return <StateDifference {...value} diffLines={diffLines} />;
 }

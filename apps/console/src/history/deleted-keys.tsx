@@ -1,4 +1,4 @@
-/** The keys of a folder and its subfolders that were deleted or have expired, as far as history knows. */
+/** The keys of a folder and its subfolders that were deleted or have expired, the newest first. */
 import { useMemo } from 'preact/hooks';
 import { linkTo } from '../keys/address.ts';
 import { shortened } from '../keys/editable.ts';
@@ -37,6 +37,7 @@ export function DeletedKeys({ session, address, writeCount }: PastProps) {
         idOf={({ key }) => key}
         textsOf={({ revision }) => [revision.author, revision.message]}
         empty={loaded.log?.cursor ? 'None in the newest revisions.' : 'None in the history.'}
+        isOrdered
         wraps
         columns={[
           [

@@ -1,6 +1,6 @@
 /** The revisions of a folder and its subfolders, the newest first, beside the details of one. */
-import { useMemo, useState } from 'preact/hooks';
-import { folderOf } from '../keys/address.ts';
+import { useEffect, useMemo, useState } from 'preact/hooks';
+import { folderOf, linkTo } from '../keys/address.ts';
 import { formatTime, plural } from '../parts/format.ts';
 import { hasPermission } from '../permissions.ts';
 import { LogEnd, useLog } from './log-end.tsx';
@@ -12,7 +12,7 @@ import { type Revision, RevisionReader } from './revision-log.ts';
 const PAGE_REVISIONS = 50;
 
 export function FolderHistory({ session, address, writeCount, onChanged }: PastProps) {
-  const { namespace, prefix, separator } = address;
+  const { namespace, prefix, separator, revision: chosen } = address;
   const kv = useMemo(() => session.kv.namespace(namespace), [session.kv, namespace]);
   const reader = useMemo(
     () =>
@@ -26,17 +26,27 @@ export function FolderHistory({ session, address, writeCount, onChanged }: PastP
     [kv, prefix, writeCount],
   );
   const loaded = useLog(reader);
-  const [chosen, setChosen] = useState<number>();
+  const choose = (revision: number | undefined): void => {
+    location.hash = linkTo({ ...address, revision });
+  };
   /** The revision to revert to, set while the dialog is open. */
   const [target, setTarget] = useState<number>();
   const [notice, setNotice] = useState<string>();
   const revisions = loaded.log?.items ?? [];
-  const shown = revisions.find(({ revision }) => revision === chosen) ?? revisions[0];
+  const shown = revisions.find(({ revision }) => chosen === undefined || revision === chosen);
+  // A link may name a revision that is older than those read so far.
+  const isChosenOlder =
+    chosen !== undefined &&
+    Boolean(loaded.log?.cursor) &&
+    chosen < (revisions.at(-1)?.revision ?? Infinity);
+  useEffect(() => {
+    if (isChosenOlder) loaded.loadOlder();
+  }, [isChosenOlder, loaded.log]);
   const mayRevert = hasPermission(session.access, 'kvstore:write', prefix);
   const onReverted = (result: string): void => {
     setNotice(result);
     setTarget(undefined);
-    setChosen(undefined);
+    choose(undefined);
     onChanged();
   };
   return (
@@ -48,7 +58,7 @@ export function FolderHistory({ session, address, writeCount, onChanged }: PastP
             <button
               key={each.revision}
               aria-current={each === shown}
-              onClick={() => setChosen(each.revision)}
+              onClick={() => choose(each.revision)}
             >
               <Summary of={each} folder={folderOf(prefix, separator)} />
             </button>
@@ -62,6 +72,9 @@ export function FolderHistory({ session, address, writeCount, onChanged }: PastP
           )}
           <LogEnd of={loaded} session={session} older="Older revisions" />
         </section>
+        {chosen && loaded.log && !shown && !isChosenOlder && (
+          <p class="faint">The history of this folder has no revision {chosen}.</p>
+        )}
         {shown && (
           <RevisionDetails
             key={shown.revision}

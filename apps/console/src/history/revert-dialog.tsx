@@ -12,7 +12,8 @@ import {
   planRevert,
 } from '@kvstore/client/folders';
 import { useState } from 'preact/hooks';
-import { ErrorNotice, Field, Form, Modal } from '../parts/controls.tsx';
+import { stateOf } from '../keys/key-state.ts';
+import { Checkbox, ErrorNotice, Field, Form, Modal } from '../parts/controls.tsx';
 import { plural } from '../parts/format.ts';
 import { useAction, useLoaded } from '../parts/hooks.ts';
 import { ChangeList, type ShownChange } from './change-list.tsx';
@@ -56,7 +57,10 @@ export function RevertDialog({
     }
   };
   return (
-    <Modal title={`Revert ${folder} to revision ${revision}?`} onClose={onClose}>
+    <Modal
+      title={`Revert ${folder} to revision ${revision}?`}
+      onClose={action.isRunning ? undefined : onClose}
+    >
       {refusedPlan && (
         <p role="alert" class="notice warning">
           Nothing was changed: somebody has written there meanwhile. Check the new difference.
@@ -66,6 +70,12 @@ export function RevertDialog({
       {!plan && planned.error === undefined && <p class="faint">Comparing.</p>}
       <ErrorNotice of={planned.error ?? action.error} />
       <Form stacked onSubmit={() => hasChanges && action.run(() => commit(plan))}>
+        {plan?.risks.map((risk) => (
+          <div key={`${plan.revision} ${risk.message}`} class="notice warning">
+            <p>Warning: {risk.message}.</p>
+            <Checkbox label="Revert anyway" name="risk" required />
+          </div>
+        ))}
         {hasChanges && <Field label="Message" name="message" value={message} onText={setMessage} />}
         <div class="row">
           <button type="button" disabled={action.isRunning} onClick={onClose}>
@@ -110,10 +120,11 @@ function Plan({ kv, of, revision }: { kv: KvClient; of: FolderPlan; revision: nu
 
 function shownChange(kv: KvClient, revision: number, change: FolderChange): ShownChange {
   const { key, before, after } = change;
-  const read: ShownChange['read'] = async () => [
-    before,
-    after && (await kv.get(key, { revision, omitLarge: true })),
-  ];
+  const read: ShownChange['read'] = async () => {
+    const earlier = after && stateOf(await kv.get(key, { revision, omitLarge: true }));
+    const to = earlier && { ...earlier, tags: after.tags, expiresAt: after.expiresAt };
+    return { from: stateOf(before), to };
+  };
   if (after === undefined) return { key, verb: 'delete', effect: 'remove', read };
   if (before === undefined) return { key, verb: 'create', effect: 'create', read };
   return { key, verb: 'change', effect: 'update', read };

@@ -1,5 +1,6 @@
 /** One revision of a folder: who made it and why, and the difference of each key. */
 import type { KvClient } from '@kvstore/client';
+import { stateOf } from '../keys/key-state.ts';
 import { formatCount, formatTime, plural } from '../parts/format.ts';
 import { ChangeList, type ShownChange } from './change-list.tsx';
 import type { Revision } from './revision-log.ts';
@@ -54,11 +55,11 @@ type Change = NonNullable<Revision['changes']>[number];
 function shownChange(kv: KvClient, revision: number, change: Change): ShownChange {
   const { key = '' } = change;
   const { verb, effect } = classify(change);
-  const readAt = (at: number) => kv.get(key, { revision: at, omitLarge: true });
-  const read: ShownChange['read'] = async () => [
-    effect === 'create' ? undefined : await readAt(revision - 1),
-    effect === 'remove' ? undefined : await readAt(revision),
-  ];
+  const readAt = (at: number) => kv.get(key, { revision: at, omitLarge: true }).then(stateOf);
+  const read: ShownChange['read'] = async () => ({
+    from: effect === 'create' ? undefined : await readAt(revision - 1),
+    to: effect === 'remove' ? undefined : await readAt(revision),
+  });
   return { key, verb, effect, read };
 }
 

@@ -10,6 +10,8 @@ export interface Address {
   readonly order?: 'newest' | undefined;
   /** What is shown of the folder in place of its keys. */
   readonly show?: 'history' | 'deleted' | undefined;
+  /** The revision that is chosen in the history. Without it, the newest one is shown. */
+  readonly revision?: number | undefined;
   /** The key that is open. */
   readonly key?: string | undefined;
 }
@@ -23,7 +25,9 @@ export function addressOf(query: string, home: Pick<Address, 'namespace' | 'pref
   const prefix = fields.get('prefix') ?? folderOf(key ?? '', separator);
   const order = fields.get('order') === 'newest' ? 'newest' : undefined;
   const show = (['history', 'deleted'] as const).find((it) => it === fields.get('show'));
-  return { namespace: fields.get('namespace') || 'default', prefix, separator, order, show, key };
+  const revision = Number(fields.get('revision')) || undefined;
+  const namespace = fields.get('namespace') || 'default';
+  return { namespace, prefix, separator, order, show, revision, key };
 }
 
 /**
@@ -38,6 +42,7 @@ export function linkTo(address: Pick<Address, 'namespace'> & Partial<Address>): 
     ...((key === undefined || prefix !== folderOf(key, separator)) && { prefix }),
     ...(address.order !== undefined && { order: address.order }),
     ...(address.show !== undefined && { show: address.show }),
+    ...(address.show === 'history' && address.revision && { revision: String(address.revision) }),
     ...(key !== undefined && { key }),
   });
   // Keep `/` and `:` unescaped, so that the link is readable.

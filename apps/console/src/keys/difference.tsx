@@ -1,9 +1,9 @@
-/** Shows the diff of two texts, once the editor's script has loaded. */
+/** Shows how two states of a key differ, once the editor's script has loaded. */
 import { useLoaded } from '../parts/hooks.ts';
-import { LineDifference, type Texts } from './line-difference.tsx';
+import { StateDifference, type States } from './state-difference.tsx';
 import { loadEditor } from './value-editor.tsx';
 
-export function Difference(texts: Texts) {
+export function Difference(props: States & { readonly isCompact?: boolean }) {
   const { value: editor } = useLoaded(loadEditor, []);
-  return editor ? <LineDifference {...texts} diffLines={editor.diffLines} /> : null;
+  return editor ? <StateDifference {...props} diffLines={editor.diffLines} /> : null;
 }

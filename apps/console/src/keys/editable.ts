@@ -1,12 +1,11 @@
 /**
- * Converts values to and from the text of an editor, and builds the options of the write that saves
- * an edit.
+ * Converts values to and from the text of an editor.
  *
  * Invariant: parts that the user has not edited are written back unchanged. If that cannot be
  * guaranteed, the value is not editable. The one exception is one-line JSON, which loses the spaces
  * between its tokens when it is edited.
  */
-import type { Duration, Entry, PutOptions } from '@kvstore/client';
+import { type Entry, foreignCharsetOf } from '@kvstore/client';
 import { formatBytes } from '../parts/format.ts';
 import { compactJson, indentJson, jsonError, languageOf } from './formats.ts';
 
@@ -54,8 +53,8 @@ export function editableOf(entry: Entry | undefined): Editable {
     return { kind: 'fixed', why: `Compressed with ${entry.contentEncoding}.` };
   }
   if (entry.toJSON().encoding === 'base64') return { kind: 'fixed', why: 'Binary value.' };
-  const [, charset = 'utf-8'] = /;\s*charset="?([^";\s]+)/i.exec(entry.contentType) ?? [];
-  if (!/^utf-?8$/i.test(charset)) return { kind: 'fixed', why: `Text encoded as ${charset}.` };
+  const charset = foreignCharsetOf(entry.contentType);
+  if (charset !== undefined) return { kind: 'fixed', why: `Text encoded as ${charset}.` };
   const stored = entry.text();
   const text = stored.replaceAll(/\r\n?/g, '\n');
   // Find the line ending with which the stored text can be reproduced exactly.
@@ -80,12 +79,9 @@ export function toStoredBytes(text: string, opened: EditableText): Uint8Array<Ar
   return encode(compactJson(text) + opened.stored.slice(opened.stored.trimEnd().length));
 }
 
-/**
- * Returns the value as the editor shows it. Empty for a deleted or expired key, undefined if the
- * value is not text.
- */
+/** Returns the value as the editor shows it, or undefined if it is not text. */
 export function textOf(entry: Entry | undefined): string | undefined {
-  const editable = editableOf(entry?.removed === undefined ? entry : undefined);
+  const editable = editableOf(entry);
   return editable.kind === 'text' ? editable.text : undefined;
 }
 
@@ -108,45 +104,9 @@ export function blobOf(entry: Entry): Promise<Blob> {
   return new Response(entry.stream()).blob();
 }
 
-export function tagsOf(tags: readonly Tag[]): Readonly<Record<string, string>> {
+export function checkTags(tags: readonly Tag[]): void {
   const duplicate = tags.find(([name], at) => tags.findIndex(([other]) => other === name) < at);
   if (duplicate) throw new Error(`Two tags have the name ${duplicate[0]}. Remove or rename one.`);
-  return Object.fromEntries(tags);
-}
-
-/**
- * `opened` is the entry that the user opened, and `base` is the entry that a write would replace.
- * They differ after a conflict. Each is undefined if the key does not exist.
- */
-export interface EditVersions {
-  readonly opened: Entry | undefined;
-  readonly base: Entry | undefined;
-}
-
-/**
- * Returns the options for a write that replaces exactly `base`, and keeps its tags. Without a
- * `base`, the key must not exist (revision 0), and gets the tags of `opened`.
- *
- * `ttl` is the user's input. A duration or a number of seconds sets a new expiry, and 'none'
- * removes the expiry. An empty string keeps the expiry or lease of `base`.
- */
-export function replaceOptions({ opened, base }: EditVersions, ttl: string): PutOptions {
-  const tags = (base ?? opened)?.tags;
-  const kept = { ifRevision: base?.revision ?? 0, ...(tags && { tags }) };
-  if (ttl === 'none') return kept;
-  if (ttl !== '') return { ...kept, ttl: /^\d+$/.test(ttl) ? Number(ttl) : (ttl as Duration) };
-  if (base?.lease) return { ...kept, lease: base.lease };
-  return base?.expiresAt ? { ...kept, ttl: 'keep' } : kept;
-}
-
-/**
- * Whether the user must enter a TTL, because a write cannot keep the key's expiry. That happens if
- * the expiring key no longer exists. It also happens for the keys `.` and `..`, which cannot appear
- * in a URL path: `ttl: 'keep'` works only on a route that has the key in its path.
- */
-export function needsTtl({ opened, base }: EditVersions): boolean {
-  if (base === undefined) return Boolean(opened?.expiresAt ?? opened?.lease);
-  return base.expiresAt !== undefined && !base.lease && !isUrlSafeKey(base.key);
 }
 
 /** A URL cannot have the path segments `.` and `..`, so some routes cannot name these keys. */

@@ -5,23 +5,17 @@
  * If the key has changed meanwhile (a conflict), the unsaved edits (the draft) are kept, and the
  * user is shown what the refused action would replace. Only `overwrite` writes during a conflict.
  */
-import { type Entry, KvError, type PutOptions } from '@kvstore/client';
+import { type Entry, KvError } from '@kvstore/client';
 import { useMemo, useState } from 'preact/hooks';
 import { useAction } from '../parts/hooks.ts';
 import { hasPermission, mayCreate } from '../permissions.ts';
 import type { Session } from '../session.ts';
 import { useDrafts } from './drafts.ts';
-import {
-  blobOf,
-  toStoredBytes,
-  type Changes,
-  editableOf,
-  needsTtl,
-  replaceOptions,
-  tagsOf,
-} from './editable.ts';
+import { blobOf, type Changes, checkTags, editableOf, toStoredBytes } from './editable.ts';
 import { proposedType } from './formats.ts';
-import { fetchVersion, type KeyLocation } from './versions.ts';
+import type { ShownState } from './key-state.ts';
+import { type Intent, needsTtl, nextState, putOptions } from './next-state.ts';
+import type { KeyLocation } from './versions.ts';
 
 export interface KeyProps {
   readonly session: Session;
@@ -33,12 +27,6 @@ export interface KeyProps {
 export interface KeyReadResult {
   readonly entry: Entry | undefined;
 }
-
-/** What the user has asked for. */
-export type Intent =
-  | { readonly kind: 'save' | 'remove' }
-  | { readonly kind: 'upload'; readonly file: File }
-  | { readonly kind: 'restore'; readonly version: Entry };
 
 /** The key as it was read again after a refusal, and the action that Overwrite repeats. */
 export interface Conflict extends KeyReadResult {
@@ -66,6 +54,8 @@ export function useEditing({ session, place, onChanged }: KeyProps, initial: Key
   // views can reload too.
   const [{ entry, round }, setOpened] = useState({ ...initial, round: 0 });
   const [conflict, setConflict] = useState<Conflict>();
+  // Why the key could not be read after a write. Until it has been, `entry` is outdated.
+  const [readError, setReadError] = useState<unknown>();
   const action = useAction();
   const editable = useMemo(() => editableOf(entry), [entry]);
   // The version that a write would replace: the opened one, or after a conflict the newer one.
@@ -82,6 +72,7 @@ export function useEditing({ session, place, onChanged }: KeyProps, initial: Key
     message: '',
   };
   const fields = { ...unchanged, ...draft?.changes };
+  const current = { opened: entry, base, fields };
 
   // Merges changes into the draft. The draft keeps only the fields that differ from `unchanged`,
   // and is dropped if none do.
@@ -93,57 +84,43 @@ export function useEditing({ session, place, onChanged }: KeyProps, initial: Key
     const changes = Object.fromEntries(differing);
     drafts.set(place, differing.length > 0 ? { ...place, openedEntry: entry, changes } : undefined);
   };
-  const refresh = async (): Promise<void> => {
-    const reloaded = await readKey(session, place);
-    // Drop the draft only if it is unchanged: during a slow save, the user may have left, come back
-    // and continued typing.
+  // During a slow save, the user may have left, come back and continued typing. That draft stays.
+  const dropDraft = (): void => {
     if (drafts.get(place) === draft) drafts.set(place, undefined);
+  };
+  const show = (reloaded: KeyReadResult): void => {
+    dropDraft();
     setOpened({ ...reloaded, round: round + 1 });
     setConflict(undefined);
+    setReadError(undefined);
   };
-  const write = async (value: Blob, options: PutOptions): Promise<string> => {
-    const versions = { opened: entry, base };
-    const ttl = fields.ttl.trim();
-    if (ttl === '' && needsTtl(versions)) {
+  const valueOf = async (intent: Intent): Promise<Blob> => {
+    if (intent.kind === 'upload') return intent.file;
+    if (intent.kind === 'restore') return blobOf(intent.version);
+    checkTags(fields.tags);
+    if (editable.kind === 'text') return new Blob([toStoredBytes(fields.text, editable)]);
+    // A new key is always editable, so `entry` exists.
+    return blobOf(entry as Entry);
+  };
+  const write = async (intent: Intent, next: ShownState): Promise<string> => {
+    if (fields.ttl.trim() === '' && needsTtl(intent, current))
       throw new Error('The time to live of this key cannot be kept. Enter one, or "none".');
-    }
-    // `replaceOptions` makes the write conditional on `base`.
-    const putOptions = { ...replaceOptions(versions, ttl), ...options, message: fields.message };
-    const { version, revision } = await kv.putStream(place.key, value, putOptions);
+    const options = { ...putOptions(next, base), message: fields.message };
+    const { version, revision } = await kv.putStream(place.key, await valueOf(intent), options);
     return `Saved as version ${version}, at revision ${revision}.`;
-  };
-  // Saves the form. A value that cannot be edited as text is written back unchanged. `entry` exists
-  // in that case, because a new key is always editable.
-  const save = async (): Promise<string> => {
-    const value =
-      editable.kind === 'text'
-        ? new Blob([toStoredBytes(fields.text, editable)])
-        : await blobOf(entry as Entry);
-    const { contentType } = fields;
-    return write(value, { ...encodingOf(entry), contentType, tags: tagsOf(fields.tags) });
-  };
-  const restore = async (revision: number): Promise<string> => {
-    const old = await fetchVersion(kv, place.key, revision);
-    if (old === undefined) throw new Error(`The key did not exist at revision ${revision}.`);
-    const { contentType, tags } = old;
-    return write(await blobOf(old), { ...encodingOf(old), contentType, tags });
   };
   const remove = async (): Promise<string> => {
     await kv.delete(place.key, { ifRevision: base?.revision ?? 0, message: fields.message });
     return 'Deleted.';
   };
-  // Resolves with a notice for the user.
-  const carryOut = (intent: Intent): Promise<string> => {
-    if (intent.kind === 'upload') return write(intent.file, {});
-    if (intent.kind === 'restore') return restore(intent.version.revision);
-    return intent.kind === 'save' ? save() : remove();
-  };
   // Writes, and reloads the key. If the write's condition fails, records the conflict instead.
   const runWrite = (intent: Intent): void =>
     action.run(async () => {
       try {
-        const notice = await carryOut(intent);
-        await refresh();
+        const next = nextState(intent, current);
+        const notice = await (next ? write(intent, next) : remove());
+        await readKey(session, place).then(show, setReadError);
+        dropDraft();
         return notice;
       } catch (error) {
         if (!KvError.is(error, 'CONDITION_FAILED')) throw error;
@@ -153,6 +130,8 @@ export function useEditing({ session, place, onChanged }: KeyProps, initial: Key
       }
     });
   return {
+    current,
+    readError,
     entry,
     base,
     conflict,
@@ -162,15 +141,13 @@ export function useEditing({ session, place, onChanged }: KeyProps, initial: Key
     action,
     edit,
     isChanged: draft !== undefined,
-    // Every action uses the message, so none of them loses it.
-    hasEdits: Object.keys(draft?.changes ?? {}).some((name) => name !== 'message'),
-    reload: () => action.run(refresh),
+    // Every write uses the message and the time to live, so none of them loses those.
+    hasEdits: Object.keys(draft?.changes ?? {}).some(
+      (name) => name !== 'message' && name !== 'ttl',
+    ),
+    reload: () => action.run(() => readKey(session, place).then(show)),
     request: (intent: Intent) =>
       conflict ? setConflict({ ...conflict, intent }) : runWrite(intent),
     overwrite: () => conflict && runWrite(conflict.intent),
   };
-}
-
-function encodingOf(entry: Entry | undefined): PutOptions {
-  return entry?.contentEncoding ? { contentEncoding: entry.contentEncoding } : {};
 }

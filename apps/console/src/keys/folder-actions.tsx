@@ -1,14 +1,7 @@
 /** The actions of a folder: create or open a key, upload files, and delete the folder. */
 import { KvError } from '@kvstore/client';
 import { useState } from 'preact/hooks';
-import {
-  Field,
-  FileButton,
-  Form,
-  Modal,
-  ActionOutcome,
-  ConfirmDialog,
-} from '../parts/controls.tsx';
+import { Field, FileButton, Form, Modal, ActionOutcome } from '../parts/controls.tsx';
 import { plural } from '../parts/format.ts';
 import { useAction } from '../parts/hooks.ts';
 import { hasPermission, mayCreate } from '../permissions.ts';
@@ -52,8 +45,14 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
     }
     return `Uploaded ${plural(files.length, 'file')}.`;
   };
-  const remove = async (): Promise<string> =>
-    `Deleted ${plural(await kv.deleteRange(prefix, { timeout: '60s' }), 'key')}.`;
+  // A large folder takes several revisions, and only their message shows that they belong together.
+  const remove = (message: string): void => {
+    setDeleteCount(undefined);
+    runAndRefresh(async () => {
+      const count = await kv.deleteRange(prefix, { message, timeout: '60s' });
+      return `Deleted ${plural(count, 'key')}.`;
+    });
+  };
   const open = (key: string): void => {
     // Keep the current listing if it shows the key. Otherwise go to the key's folder.
     const isListed = key.startsWith(prefix) && folderOf(key, separator) === listedFolder;
@@ -101,12 +100,20 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
         </Modal>
       )}
       {deleteCount !== undefined && (
-        <ConfirmDialog
-          text={`Delete everything in ${prefix}? It has ${plural(deleteCount, 'key')}.`}
-          answer="delete"
-          onConfirm={() => runAndRefresh(remove)}
+        <Modal
+          title={`Delete everything in ${prefix}? It has ${plural(deleteCount, 'key')}.`}
           onClose={() => setDeleteCount(undefined)}
-        />
+        >
+          <Form stacked onSubmit={({ message = '' }) => remove(message)}>
+            <Field label="Message" name="message" defaultValue={`Delete the folder ${prefix}`} />
+            <div class="row">
+              <button type="button" autofocus onClick={() => setDeleteCount(undefined)}>
+                Cancel
+              </button>
+              <button class="danger">Yes, delete</button>
+            </div>
+          </Form>
+        </Modal>
       )}
     </>
   );

@@ -1,4 +1,5 @@
 /** Detects JSON and YAML values, and formats JSON. */
+import { kindOfType } from '@kvstore/client';
 
 export type Language = 'JSON' | 'YAML';
 
@@ -12,10 +13,9 @@ const INDENT_MAX = 32;
 
 /** Detects the language from the content type, or else from the key's extension. */
 export function languageOf(contentType: string, key: string): Language | undefined {
-  const [, name] =
-    /^[^;]*[/+-](json|ya?ml)\s*(;|$)/i.exec(contentType) ?? /\.(json|ya?ml)$/i.exec(key) ?? [];
-  if (name === undefined) return undefined;
-  return name.toLowerCase() === 'json' ? 'JSON' : 'YAML';
+  if (kindOfType(contentType) === 'json') return 'JSON';
+  if (/^[^;]*[/+-]ya?ml\s*(;|$)/i.test(contentType) || /\.ya?ml$/i.test(key)) return 'YAML';
+  return /\.json$/i.test(key) ? 'JSON' : undefined;
 }
 
 /** The content type that is proposed for a new key. */

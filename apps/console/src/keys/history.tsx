@@ -6,7 +6,7 @@ import { formatTime } from '../parts/format.ts';
 import { useAction, useLoaded } from '../parts/hooks.ts';
 import type { Session } from '../session.ts';
 import { Difference } from './difference.tsx';
-import { textOf } from './editable.ts';
+import { stateOf } from './key-state.ts';
 import { type KeyLocation, type Versions, fetchVersions } from './versions.ts';
 
 interface HistoryProps {
@@ -14,13 +14,13 @@ interface HistoryProps {
   readonly place: KeyLocation;
   /** Undefined if the user may not write the key. */
   readonly onRestore: ((version: Entry) => void) | undefined;
-  /** Receives the newest version, which may be a removal. */
-  readonly onLoaded: (newest: Entry | undefined) => void;
+  /** Receives the first page of versions, which include removals. */
+  readonly onLoaded: (versions: readonly Entry[]) => void;
 }
 
 export function History({ session, place, onRestore, onLoaded }: HistoryProps) {
   const firstPage = useLoaded(() => fetchVersions(session, place), []);
-  useEffect(() => onLoaded(firstPage.value?.entries[0]), [firstPage.value]);
+  useEffect(() => onLoaded(firstPage.value?.entries ?? []), [firstPage.value]);
   const [mergedPages, setMergedPages] = useState<Versions>();
   const [chosen, setChosen] = useState<{ from?: Entry; to?: Entry }>({});
   const action = useAction();
@@ -89,7 +89,7 @@ export function History({ session, place, onRestore, onLoaded }: HistoryProps) {
           <h2>
             From revision {from.revision} to {to.revision}
           </h2>
-          <Difference from={textOf(from)} to={textOf(to)} />
+          <Difference from={stateOf(from)} to={stateOf(to)} />
         </section>
       )}
     </>

@@ -18,15 +18,19 @@ import { hasPermission, mayCreate } from '../permissions.ts';
 import { ConflictNotice } from './conflict-notice.tsx';
 import { Difference } from './difference.tsx';
 import { useDrafts } from './drafts.ts';
-import { blobOf, needsTtl } from './editable.ts';
+import { blobOf } from './editable.ts';
 import { type KeyProps, readKey, type KeyReadResult, useEditing } from './editing.ts';
 import { languageOf } from './formats.ts';
 import { History } from './history.tsx';
 import { Image } from './image.tsx';
+import { stateOf } from './key-state.ts';
+import { type Intent, needsTtl, nextState } from './next-state.ts';
 import { useSchemaCheck } from './schema-check.ts';
 import { Tags } from './tags.tsx';
 import { loadEditor } from './value-editor.tsx';
 import { syntaxError, ValueField } from './value-field.tsx';
+import { fetchVersion } from './versions.ts';
+import { WriteQuestion } from './write-question.tsx';
 
 export function KeyEditor(props: KeyProps) {
   const { session, place } = props;
@@ -56,6 +60,8 @@ export function KeyEditor(props: KeyProps) {
   );
 }
 
+const SAVE = { kind: 'save' } as const;
+
 type Confirmation = Omit<Parameters<typeof ConfirmDialog>[0], 'onClose'>;
 
 /**
@@ -76,7 +82,9 @@ function Editor({
   const { entry, base, conflict, editable, fields, isChanged, action, edit } = editing;
   const { text, contentType, ttl, tags } = fields;
   const [confirmation, setConfirmation] = useState<Confirmation>();
-  const [newestVersion, setNewestVersion] = useState<Entry>();
+  const [question, setQuestion] = useState<{ readonly text: string; readonly intent: Intent }>();
+  // The newest versions of the key, the newest first.
+  const [versions, setVersions] = useState<readonly Entry[]>([]);
   const mayWrite = base
     ? hasPermission(session.access, 'kvstore:write', place.key)
     : mayCreate(session.access, place.key);
@@ -96,43 +104,63 @@ function Editor({
   );
   // The user must enter a TTL if a save cannot keep the key's expiry, for example because the key
   // has expired since it was opened.
-  const isTtlNeeded = needsTtl({ opened: entry, base });
+  const isTtlNeeded = needsTtl(conflict?.intent ?? SAVE, editing.current);
   const keepsExpiry = (base?.expiresAt ?? base?.lease) && !isTtlNeeded;
-  const confirmThen = (answer: string, question: string, onConfirm: () => void): void =>
-    setConfirmation({
-      answer,
-      onConfirm,
-      text: question + (editing.hasEdits ? ' Your unsaved changes will be lost.' : ''),
-    });
-  const confirmSyntaxThen = (onConfirm: () => void): void => {
+  const withWarning = (text: string): string =>
+    editing.hasEdits ? `${text} Your unsaved changes will be lost.` : text;
+  const confirmSaveThen = (onConfirm: () => void): void => {
+    const ask = (text: string): void => setConfirmation({ answer: 'save', text, onConfirm });
+    if (isNewAndEmpty) ask(`Create the key ${place.key} with an empty value?`);
     // With a schema there is no point in asking, because the store rejects the value itself.
-    if (syntaxProblem === undefined || hasSchema) onConfirm();
-    else setConfirmation({ answer: 'save', text: `${syntaxProblem}. Save it anyway?`, onConfirm });
+    else if (syntaxProblem === undefined || hasSchema) onConfirm();
+    else ask(`${syntaxProblem}. Save it anyway?`);
   };
   const isSaveRefused = conflict?.intent.kind === 'save';
-  const save = (): void => confirmSyntaxThen(() => editing.request({ kind: 'save' }));
-  const overwrite = (): void =>
-    isSaveRefused ? confirmSyntaxThen(editing.overwrite) : editing.overwrite();
+  const save = (): void => confirmSaveThen(() => editing.request(SAVE));
+  const overwrite = (): void => {
+    const onConfirm = editing.overwrite;
+    if (isSaveRefused) confirmSaveThen(onConfirm);
+    else if (!editing.hasEdits) onConfirm();
+    else setConfirmation({ answer: 'overwrite', text: withWarning('Overwrite it?'), onConfirm });
+  };
   const replaceWithFile = ([file]: readonly File[]): void =>
     file &&
-    confirmThen('replace', `Replace the value with ${file.name}?`, () =>
-      editing.request({ kind: 'upload', file }),
-    );
-  const restore = (version: Entry): void =>
-    confirmThen('restore', `Write revision ${version.revision} as a new version?`, () =>
-      editing.request({ kind: 'restore', version }),
-    );
+    action.run(async () => {
+      const intent = { kind: 'upload', file, text: await utf8Of(file) } as const;
+      setQuestion({ text: `Replace the value with ${file.name}?`, intent });
+    });
+  const restore = ({ revision }: Entry): void =>
+    action.run(async () => {
+      const kv = session.kv.namespace(place.namespace);
+      const version = await fetchVersion(kv, place.key, revision);
+      if (version === undefined) throw new Error(`The key did not exist at revision ${revision}.`);
+      const intent = { kind: 'restore', version } as const;
+      setQuestion({ text: `Write revision ${revision} as a new version?`, intent });
+    });
   const remove = (): void =>
-    confirmThen('delete', `Delete the key ${place.key}?`, () =>
-      editing.request({ kind: 'remove' }),
+    setConfirmation({
+      answer: 'delete',
+      text: withWarning(`Delete the key ${place.key}?`),
+      onConfirm: () => editing.request({ kind: 'remove' }),
+    });
+  // Until a value is typed, the main action of a removed key is to bring back its last version.
+  const lastVersion = isNewAndEmpty && !conflict ? versions.find((it) => !it.removed) : undefined;
+  if (editing.readError !== undefined) {
+    return (
+      <>
+        <p role="status">{action.notice} The key could not be read afterwards.</p>
+        <ErrorNotice of={action.error ?? editing.readError} />
+        <button onClick={editing.reload}>Retry</button>
+      </>
     );
+  }
   return (
     <>
       <p class="faint facts-line">
-        {entry ? metadataLine(entry, mayWrite) : absenceLine(newestVersion)}
+        {entry ? metadataLine(entry, mayWrite) : absenceLine(versions[0])}
       </p>
       {entry && <Image of={entry} />}
-      <Form stacked onSubmit={save}>
+      <Form stacked onSubmit={() => (lastVersion ? restore(lastVersion) : save())}>
         {editable.kind === 'text' ? (
           <ValueField
             module={module}
@@ -174,16 +202,16 @@ function Editor({
         )}
         <div class="pinned">
           {conflict && (
-            <ConflictNotice
-              conflict={conflict}
-              opened={entry}
-              fields={fields}
-              onOverwrite={overwrite}
-            />
+            <ConflictNotice conflict={conflict} edit={editing.current} onOverwrite={overwrite} />
           )}
           <div class="row">
             {mayWrite && (
               <button class="primary" disabled={isSaveRefused}>
+                {lastVersion ? 'Restore' : 'Save'}
+              </button>
+            )}
+            {mayWrite && lastVersion && (
+              <button type="button" onClick={save}>
                 Save
               </button>
             )}
@@ -226,10 +254,20 @@ function Editor({
       {confirmation && (
         <ConfirmDialog {...confirmation} onClose={() => setConfirmation(undefined)} />
       )}
-      {entry && storedAsText && !conflict && text !== storedAsText.text && (
+      {question && (
+        <WriteQuestion
+          title={withWarning(question.text)}
+          intent={question.intent}
+          edit={editing.current}
+          onTtl={(ttl) => edit({ ttl })}
+          onConfirm={() => editing.request(question.intent)}
+          onClose={() => setQuestion(undefined)}
+        />
+      )}
+      {entry && !conflict && (editing.hasEdits || ttl !== '') && (
         <section aria-label="Unsaved changes">
           <h2>Unsaved changes</h2>
-          <Difference from={storedAsText.text} to={text} />
+          <Difference from={stateOf(entry)} to={nextState(SAVE, editing.current)} />
         </section>
       )}
       {hasPermission(session.access, 'kvstore:read', place.key) && (
@@ -238,7 +276,7 @@ function Editor({
           session={session}
           place={place}
           onRestore={mayWrite ? restore : undefined}
-          onLoaded={setNewestVersion}
+          onLoaded={setVersions}
         />
       )}
     </>
@@ -268,6 +306,16 @@ function absenceLine(newest: Entry | undefined): string {
   if (newest?.removed === undefined) return 'This key does not exist.';
   const verb = newest.removed === 'expire' ? 'expired' : 'was deleted';
   return `This key ${verb} at ${formatTime(newest.updatedAt)}. Its earlier versions are below.`;
+}
+
+/** Returns undefined if the file is not UTF-8. */
+async function utf8Of(file: File): Promise<string | undefined> {
+  const bytes = await file.arrayBuffer();
+  try {
+    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+  } catch {
+    return undefined;
+  }
 }
 
 async function download(entry: Entry): Promise<void> {

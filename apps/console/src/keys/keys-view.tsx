@@ -123,7 +123,7 @@ function FolderTabs({ address }: { address: Address }) {
     <nav aria-label="Views of the folder">
       {TABS.map(([show, title]) => (
         <a
-          href={linkTo({ ...address, show, key: undefined })}
+          href={linkTo({ ...address, show, revision: undefined, key: undefined })}
           aria-current={show === address.show ? 'page' : undefined}
         >
           {title}

@@ -22,18 +22,27 @@ export interface Versions {
 const PAGE_SIZE = 20;
 const QUERY = `query ($namespace: String, $key: String!, $cursor: String, $consistency: Consistency) {
   history(namespace: $namespace, key: $key, first: ${PAGE_SIZE}, after: $cursor, consistency: $consistency) {
-    nodes { key version mod_revision: modRevision updated_at: updatedAt removed text author message }
+    nodes {
+      key version mod_revision: modRevision updated_at: updatedAt removed author message
+      value omitted_bytes: omittedBytes text checksum tags { name value }
+      content_type: contentType content_encoding: contentEncoding expires_at: expiresAt lease
+    }
     pageInfo { hasNextPage endCursor }
   }
 }`;
 
-type NullableField = 'removed' | 'text' | 'author' | 'message';
+interface GraphqlVersion {
+  readonly key: string;
+  readonly removed: string | null;
+  readonly text: string | null;
+  readonly tags: readonly { readonly name: string; readonly value: string }[];
+}
 
 interface GraphqlAnswer {
   readonly errors?: readonly { message: string; extensions: { code: KvErrorCode } }[];
   readonly data: {
     readonly history: {
-      readonly nodes: readonly ({ key: string } & Record<NullableField, string | null>)[];
+      readonly nodes: readonly GraphqlVersion[];
       readonly pageInfo: { readonly hasNextPage: boolean; readonly endCursor: string };
     };
   };
@@ -85,12 +94,15 @@ async function fetchViaGraphql(
   const { errors: [error] = [], data } = (await answer.json()) as GraphqlAnswer;
   if (error !== undefined) throw new KvError(error.extensions.code, error.message);
   const { nodes, pageInfo } = data.history;
-  const entries = nodes.map(({ removed, text, author, message, ...fields }) => {
-    const json = { ...fields, ...(author && { author }), ...(message && { message }) };
-    if (removed !== null) return new Entry({ ...json, removed: removed.toLowerCase() });
-    // `text` is null if the value is not available as text. The entry is then marked as binary,
-    // without its value.
-    return new Entry({ ...json, ...(text === null ? { encoding: 'base64' } : { value: text }) });
+  const entries = nodes.map(({ key, removed, text, tags, ...fields }) => {
+    return new Entry({
+      ...Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null)),
+      key,
+      tags: Object.fromEntries(tags.map(({ name, value }) => [name, value])),
+      ...(removed !== null && { removed: removed.toLowerCase() }),
+      // Without a text, `value` has the bytes in base64.
+      ...(text === null ? { encoding: 'base64' } : { value: text }),
+    });
   });
   return { entries, cursor: pageInfo.hasNextPage ? pageInfo.endCursor : undefined };
 }

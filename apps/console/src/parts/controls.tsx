@@ -102,15 +102,17 @@ export function Checkbox({
   label,
   name,
   isChecked = false,
+  required = false,
 }: {
   label: string;
   name: string;
   isChecked?: boolean;
+  required?: boolean;
 }) {
   return (
     <label class="check">
       {label}
-      <input type="checkbox" name={name} defaultChecked={isChecked} />
+      <input type="checkbox" name={name} defaultChecked={isChecked} required={required} />
     </label>
   );
 }
@@ -180,7 +182,8 @@ export function FileButton({ label, multiple = false, onFiles }: FileButtonProps
 
 interface ModalProps {
   readonly title: string;
-  readonly onClose: () => void;
+  /** Undefined while the dialog has to stay open, because it waits for a result. */
+  readonly onClose: (() => void) | undefined;
   readonly children: ComponentChildren;
 }
 
@@ -197,7 +200,13 @@ export function Modal({ title, onClose, children }: ModalProps) {
     return () => element.close();
   }, []);
   return (
-    <dialog ref={dialog} aria-label={title} onCancel={onClose}>
+    <dialog
+      ref={dialog}
+      aria-label={title}
+      onCancel={onClose}
+      // A page cannot prevent every Escape from closing a dialog.
+      onClose={({ currentTarget }) => currentTarget.isConnected && currentTarget.showModal()}
+    >
       <p>{title}</p>
       {children}
     </dialog>

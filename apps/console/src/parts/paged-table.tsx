@@ -1,4 +1,4 @@
-/** A table whose rows are sorted by id. Long tables get a filter and pagination. */
+/** A table whose rows are sorted by id, unless they have an order. Long tables get a filter and pagination. */
 import { useState } from 'preact/hooks';
 import { Field, Table, type TableProps } from './controls.tsx';
 
@@ -12,18 +12,19 @@ interface PagedTableProps<Row> extends TableProps<Row> {
   readonly noun: string;
   /** The texts that the filter searches besides the id. */
   readonly textsOf?: (row: Row) => readonly (string | undefined)[] | undefined;
+  /** Whether the rows keep their order. */
+  readonly isOrdered?: boolean;
 }
 
-export function PagedTable<Row>({ noun, textsOf, ...table }: PagedTableProps<Row>) {
+export function PagedTable<Row>({ noun, textsOf, isOrdered, ...table }: PagedTableProps<Row>) {
   const [filter, setFilter] = useState('');
   const [chosenPage, setPage] = useState(0);
   const { rows = [], idOf } = table;
   const wanted = filter.trim().toLowerCase();
-  const matches = rows
-    .filter((row) =>
-      [idOf(row), ...(textsOf?.(row) ?? [])].join('\n').toLowerCase().includes(wanted),
-    )
-    .sort((a, b) => NATURAL.compare(String(idOf(a)), String(idOf(b))));
+  const matches = rows.filter((row) =>
+    [idOf(row), ...(textsOf?.(row) ?? [])].join('\n').toLowerCase().includes(wanted),
+  );
+  if (!isOrdered) matches.sort((a, b) => NATURAL.compare(String(idOf(a)), String(idOf(b))));
   const lastPage = Math.max(0, Math.ceil(matches.length / PAGE_ROWS) - 1);
   const page = Math.min(chosenPage, lastPage);
   const start = page * PAGE_ROWS;

@@ -5,6 +5,10 @@ export function setStoreTime(now: Date | string | null | undefined): void {
   if (now) aheadMs = new Date(now).getTime() - Date.now();
 }
 
+export function storeNowMs(): number {
+  return Date.now() + aheadMs;
+}
+
 export function secondsUntil(time: Date | string): number {
-  return (new Date(time).getTime() - Date.now() - aheadMs) / 1_000;
+  return (new Date(time).getTime() - storeNowMs()) / 1_000;
 }
