@@ -112,9 +112,9 @@ class Client(unittest.TestCase):
         entry = self.kv.get('json')
         self.assertEqual((entry.tags, entry.omitted), ({'a': '= é'}, 0))
         self.assertIsNotNone(entry.expires_at)
-        for value, revision, code in ((b'x' * 400_000, 0, 'CONDITION_FAILED'), (bytes(2**24 + 1), None, 'VALUE_TOO_LARGE')):
+        for value, guard, code in ((b'x' * 400_000, {'if_revision': 0}, 'CONDITION_FAILED'), (bytes(2**24 + 1), {}, 'VALUE_TOO_LARGE')):
             with self.assertRaises(KvError) as raised:
-                self.kv.put('json', value, if_revision=revision)
+                self.kv.put('json', value, **guard)
             self.assertEqual(raised.exception.code, code)
 
     def test_a_listing_has_every_key(self):
