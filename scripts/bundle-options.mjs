@@ -97,14 +97,15 @@ export const bundleOptions = (root) => [
 ];
 
 /**
- * The console uses no views, collections or updates, but a bundler cannot drop the unused method of a class.
+ * The console uses no watches, views, collections or updates, but a bundler cannot drop the unused method of a class.
  * @type {import('esbuild').Plugin}
  */
 const WITHOUT_UNUSED_CALLS = {
   name: 'without-unused-calls',
   setup(build) {
-    build.onLoad({ filter: /[\\/]view[\\/]watch-view\.ts$/ }, () => ({
-      contents: `export function watchView() { throw new Error('the console has no views'); }`,
+    build.onLoad({ filter: /[\\/]live[\\/]live-data\.ts$/ }, () => ({
+      contents: `function refuse() { throw new Error('the console has no watches or views'); }
+        export { refuse as openWatch, refuse as openView, refuse as viewScopeOf };`,
     }));
     build.onLoad({ filter: /[\\/]collections[\\/]collection\.ts$/ }, () => ({
       contents: `export class Collection { constructor() { throw new Error('the console has no collections'); } }`,
