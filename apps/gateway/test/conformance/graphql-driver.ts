@@ -277,13 +277,14 @@ function inputOf(value: unknown): unknown {
   if ('time_ms' in value) return camelCase(value);
   const { value: text, tags, conditions, ...fields } = value as Fields;
   const isWritten = 'key' in fields && !['DELETE', 'GET', 'ADD'].includes(String(fields['type']));
+  const lacksValue = text === undefined && ('ttl_seconds' in fields || 'target' in fields);
   const inner = Object.entries(camelCase(withTtlWord(fields))).map(([name, each]) => [
     name,
     inputOf(each),
   ]);
   return {
     ...Object.fromEntries(inner),
-    ...(isWritten && !('ttl_seconds' in fields && text === undefined) && { text: text ?? '' }),
+    ...(isWritten && !lacksValue && { text: text ?? '' }),
     ...(tags !== undefined && {
       tags: Object.entries(tags as object).map(([name, each]) => ({ name, value: each as string })),
     }),

@@ -149,6 +149,37 @@ test('conditions and comparisons take JSON', async () => {
   expect((await stored()).text).toBe('null');
 });
 
+describe('9 is compared with 50', () => {
+  beforeEach(() => put('json: 9'));
+  const inGraphql = (fields: string) =>
+    graphql(
+      `mutation { transaction(input: {compare: {key: "k", target: VALUE, op: GREATER, ${fields}}}) { succeeded } }`,
+    );
+  const inRest = (fields: string) =>
+    post('/api/v1/transaction', `{"compare":[{"key":"k","target":"value","op":">",${fields}}]}`);
+
+  test.each([
+    ['json: 50', '"json":50'],
+    ['number: 50', '"number":50'],
+    ['decimal: "50"', '"value":50.5'],
+    ['json: 9.00000000000000000001', '"json":9.00000000000000000001'],
+  ])('as a number, by %s and %s', async (graphqlFields, restFields) => {
+    expect(await inGraphql(graphqlFields)).toContain('"succeeded":false');
+    expect(await inRest(restFields)).toContain('"succeeded":false');
+  });
+
+  test('byte by byte, only if the operand is given as bytes', async () => {
+    expect(await inGraphql('value: "NTA="')).toContain('"succeeded":true');
+    expect(await inRest('"value":"NTA=","encoding":"base64"')).toContain('"succeeded":true');
+    const refusals = [inGraphql('text: "50"'), inGraphql('json: "50"'), inRest('"value":"50"')];
+    for (const refusal of await Promise.all(refusals)) expect(refusal).toMatch(/decimal.*base64/);
+  });
+
+  test('and a number that REST would round is refused', async () => {
+    expect(await inRest('"value":9007199254740993')).toContain('give that number in json');
+  });
+});
+
 test.each([
   ['json: false, text: ""', 'not both'],
   ['json: 0, value: ""', 'not both'],

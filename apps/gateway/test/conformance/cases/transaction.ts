@@ -49,6 +49,15 @@ const countFor = (ttl_seconds: number) => ({
   operations: [{ type: 'ADD', key: 'n', by: 1, ttl_seconds }],
 });
 
+const decimal = (key: string, op: string, operand: string, succeeded: boolean) => ({
+  ask: {
+    compare: [{ key, target: 'VALUE', op, decimal: operand }],
+    success: gets(1),
+    failure: [{ type: 'GET', key: 'else' }],
+  },
+  reply: { results: [{ key: succeeded ? 'k0' : 'else' }] },
+});
+
 export const transaction: OperationCases = {
   method: 'Transaction',
   route: 'POST /api/v1/transaction',
@@ -63,6 +72,24 @@ export const transaction: OperationCases = {
       { passMs: 61_000 },
       { ask: countFor(60), reply: { results: [{ number: 3 }] } },
       { ask: countFor(-1), reply: 'INVALID_ARGUMENT' },
+    ],
+    'a number is compared as a number, and any other value fails the comparison': [
+      { put: 'nine', value: '9' },
+      { put: 'id', value: '9007199254740993' },
+      { put: 'word', value: 'many' },
+      { put: 'long', value: '1'.repeat(LARGE.length) },
+      decimal('nine', 'GREATER', '50', false),
+      decimal('nine', 'LESS', '100', true),
+      decimal('nine', 'EQUAL', '9.0', true),
+      decimal('id', 'GREATER', '9007199254740992', true),
+      decimal('word', 'NOT_EQUAL', '1', false),
+      decimal('long', 'GREATER', '1', false),
+      decimal('missing', 'LESS', '1', false),
+      {
+        ...decimal('nine', 'LESS', '1,5', false),
+        reply: 'INVALID_ARGUMENT',
+        says: /a number such/,
+      },
     ],
     'all of it is one revision': [
       { put: 'a', value: 'old' },
