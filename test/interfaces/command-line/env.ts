@@ -106,6 +106,26 @@ export function testEnv(session: Session): void {
     expect([await ended, seen.notices]).toEqual([9, '']);
   });
 
+  linuxTest.each(['env app/ --watch', 'lock job'])(
+    'the program of %s gets a SIGTERM to the whole group once',
+    async (words) => {
+      await kv.put('app/a', '');
+      const count = `trap 'echo got TERM' TERM; trap 'echo got USR1' USR1; trap 'exit 9' USR2`;
+      const script = `${count}; echo "ready"; while :; do sleep 0.05 & wait; done`;
+      const { child, seen, ended } = started([...words.split(' '), '--', 'sh', '-c', script], {
+        detached: true,
+      });
+      await until(() => seen.out !== '');
+      process.kill(-(child.pid as number), 'SIGTERM');
+      await until(() => seen.out.includes('got TERM'));
+      // SIGUSR1 acts as a barrier: a duplicate SIGTERM would be forwarded before it.
+      child.kill('SIGUSR1');
+      await until(() => seen.out.includes('got USR1'));
+      child.kill('SIGUSR2');
+      expect([await ended, seen.out.match(/got TERM/g)]).toEqual([9, ['got TERM']]);
+    },
+  );
+
   terminalTest.each(['sh', 'setsid sh'].slice(0, process.platform === 'linux' ? 2 : 1))(
     'on a terminal, %s gets Ctrl-C once, and SIGINT of another process too',
     async (shell) => {

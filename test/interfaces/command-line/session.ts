@@ -1,5 +1,5 @@
 /** One node for all tests of the command line, and the ways to run `kvstore` against it. */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn, type SpawnOptions, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
@@ -50,8 +50,8 @@ export function sessionForTests(port: number) {
   }
 
   /** Starts a command that keeps running in the background. */
-  function started(words: readonly string[]) {
-    return running(process.execPath, [CLI_MAIN, ...words]);
+  function started(words: readonly string[], options?: Pick<SpawnOptions, 'detached'>) {
+    return running(process.execPath, [CLI_MAIN, ...words], options);
   }
 
   /** A command of `sh` on a real terminal, where `kvstore` is `"$@"`. What is written to `child.stdin` is typed. */
@@ -60,8 +60,12 @@ export function sessionForTests(port: number) {
     return running('python3', [terminal, 'sh', '-c', script, 'sh', process.execPath, CLI_MAIN]);
   }
 
-  function running(command: string, words: readonly string[]) {
-    const child = spawn(command, words, { cwd: directory.path, env: env() });
+  function running(
+    command: string,
+    words: readonly string[],
+    options?: Pick<SpawnOptions, 'detached'>,
+  ) {
+    const child = spawn(command, words, { ...options, cwd: directory.path, env: env() });
     const seen = { out: '', notices: '' };
     child.stdout.on('data', (chunk: Buffer) => (seen.out += chunk.toString()));
     child.stderr.on('data', (chunk: Buffer) => (seen.notices += chunk.toString()));

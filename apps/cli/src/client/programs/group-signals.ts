@@ -1,28 +1,29 @@
 /**
- * Determines whether a signal came from the terminal or was sent to this process alone. The
- * terminal signals the whole process group, so a child program has already received a terminal
- * signal and must not get it twice: many programs treat a second Ctrl-C as "exit immediately".
+ * Determines whether a signal was sent to the whole process group, or to this process alone. A
+ * terminal and a service manager signal the child program too, which must not get the signal twice:
+ * many programs treat a second one as "exit immediately".
  *
  * Node.js does not report who sent a signal. So a small shell waits in our process group: any
  * signal that it also receives was sent to the group.
  */
 import { spawn } from 'node:child_process';
-import { closeSync, openSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 const TERMINAL_SIGNALS = ['INT', 'QUIT', 'TSTP', 'TTIN', 'TTOU', 'WINCH'];
+/** systemd sends these to one process after the other, and to this one first. */
+const SERVICE_SIGNALS = ['TERM', 'HUP', 'USR1', 'USR2', 'ALRM'];
+const SPREAD_MS = 100;
 
 /**
- * The helper shell's script, whose arguments are `TERMINAL_SIGNALS`. Line by line:
+ * The helper shell's script, whose arguments are the names of signals. Line by line:
  *   1. On each of those signals, print its name and set `interrupted`.
- *   2. Ignore other signals that would end the shell.
- *   3. Answer each input line with an empty line, until the input ends. A signal also makes `read`
+ *   2. Answer each input line with an empty line, until the input ends. A signal also makes `read`
  *      fail, so the loop goes on after a failure if `interrupted` is set.
  */
 const SCRIPT = `
 for name; do trap "echo SIG$name; interrupted=1" "$name"; done
-trap '' HUP TERM USR1 USR2 ALRM
 while interrupted=; read -r line && echo || [ -n "$interrupted" ]; do :; done
 `;
 
@@ -35,12 +36,8 @@ export class GroupSignals {
   readonly #waiting: (() => void)[] = [];
   #hasEnded = false;
 
-  /**
-   * Monitors group signals from now on. Returns undefined without a terminal. One shell serves the
-   * whole process.
-   */
-  static async monitor(): Promise<GroupSignals | undefined> {
-    if (!hasTerminal()) return undefined;
+  /** Monitors group signals from now on. One shell serves the whole process. */
+  static async monitor(): Promise<GroupSignals> {
     const signals = (this.#shared ??= new GroupSignals());
     await signals.#catchUp();
     signals.#reportedSignals.clear();
@@ -48,10 +45,15 @@ export class GroupSignals {
   }
 
   private constructor() {
-    const shell = spawn('/bin/sh', ['-c', SCRIPT, 'kvstore-signals', ...TERMINAL_SIGNALS], {
-      env: {},
-      stdio: ['pipe', 'pipe', 'ignore'],
-    });
+    // Its name lacks `kvstore`, or `pkill -f kvstore` would look like a signal to the group.
+    const shell = spawn(
+      '/bin/sh',
+      ['-c', SCRIPT, 'signals', ...TERMINAL_SIGNALS, ...SERVICE_SIGNALS],
+      {
+        env: {},
+        stdio: ['pipe', 'pipe', 'ignore'],
+      },
+    );
     this.#shellInput = shell.stdin as Socket;
     this.#shellOutput = shell.stdout as Socket;
     const end = (): void => {
@@ -70,8 +72,13 @@ export class GroupSignals {
 
   /** Whether the signal that this process has just received went to its whole group. */
   async wasSentToGroup(signal: NodeJS.Signals): Promise<boolean> {
-    if (!TERMINAL_SIGNALS.includes(signal.slice('SIG'.length))) return false;
+    const name = signal.slice('SIG'.length);
+    if (!TERMINAL_SIGNALS.includes(name) && !SERVICE_SIGNALS.includes(name)) return false;
     await this.#catchUp();
+    if (SERVICE_SIGNALS.includes(name) && !this.#reportedSignals.has(signal)) {
+      await sleep(SPREAD_MS);
+      await this.#catchUp();
+    }
     return this.#reportedSignals.delete(signal);
   }
 
@@ -88,14 +95,5 @@ export class GroupSignals {
       this.#shellInput.write('\n');
     });
     if (this.#waiting.length === 0) this.#shellOutput.unref();
-  }
-}
-
-function hasTerminal(): boolean {
-  try {
-    closeSync(openSync('/dev/tty', 'r'));
-    return true;
-  } catch {
-    return false;
   }
 }

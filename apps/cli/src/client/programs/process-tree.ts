@@ -60,12 +60,15 @@ export class ProcessTree {
   /**
    * Sends SIGTERM now, and SIGKILL after `graceMs`. Processes started in between, such as for
    * cleanup, may run until then. Resolves only when no process is left, because an unkillable
-   * process may still be doing the work that a lock guards.
+   * process may still be doing the work that a lock guards. No process gets SIGTERM twice.
    */
-  async terminate(graceMs: number): Promise<void> {
+  async terminate(graceMs: number, hasGotTerm: (pid: number) => boolean): Promise<void> {
     const killAt = performance.now() + graceMs;
     let remaining = this.scan();
-    sendSignal(remaining, 'SIGTERM');
+    sendSignal(
+      remaining.filter((pid) => !hasGotTerm(pid)),
+      'SIGTERM',
+    );
     // A stopped process would not handle SIGTERM.
     sendSignal(remaining, 'SIGCONT');
     let hasWarned = false;

@@ -72,32 +72,36 @@ export async function runProgram(
   [command = '', ...args]: readonly string[],
   { env, input, guard, onSignal }: RunOptions,
 ): Promise<ProgramExit> {
-  // Tells whether a signal was sent to the whole process group. Undefined without a terminal.
+  // Tells whether a signal was sent to the whole process group.
   const groupSignals = await GroupSignals.monitor();
   let child: ChildProcess | undefined;
   // The program and its descendants are tracked only if there is a `guard`.
   const tree = guard && new ProcessTree(() => pidWhileRunning(child));
   let wasAskedToExit = false;
+  let hasGroupGotTerm = false;
+  let forwarding: Promise<void> | undefined;
   const forward = async (signal: NodeJS.Signals): Promise<void> => {
     wasAskedToExit ||= TERMINATING.includes(signal);
     onSignal?.(signal);
     // Record the descendants now, because the signal may end the parents through which they are
     // found.
     tree?.scan();
-    const wasSentToGroup = (await groupSignals?.wasSentToGroup(signal)) === true;
+    const wasSentToGroup = await groupSignals.wasSentToGroup(signal);
+    hasGroupGotTerm ||= wasSentToGroup && signal === 'SIGTERM';
     // A signal that was sent to our whole process group, such as Ctrl-C, has already reached the
     // program, unless the program has left the group. Do not deliver it twice.
     const hasReachedProgram = wasSentToGroup && isInOurGroup(child?.pid);
     if (!hasReachedProgram) child?.kill(signal);
     if (wasSentToGroup && SUSPENDING.includes(signal)) suspendThisProcess(signal, listener);
   };
-  const listener = (signal: NodeJS.Signals): void => void forward(signal).catch(crash);
+  const listener = (signal: NodeJS.Signals): void =>
+    void (forwarding = forward(signal).catch(crash));
   let termination: Promise<void> | undefined;
   // Starts terminating the program and its descendants, at most once. Does nothing without a
   // `guard`.
   const terminateTree = (): void => {
     if (guard === undefined || tree === undefined) return;
-    termination ??= tree.terminate(guard.graceMs);
+    termination ??= tree.terminate(guard.graceMs, (pid) => hasGroupGotTerm && isInOurGroup(pid));
     termination.catch(crash);
   };
   // Listen before spawning, or a signal that arrives during startup would terminate only this
@@ -125,6 +129,7 @@ export async function runProgram(
       throw spawnError(command, error as NodeJS.ErrnoException);
     });
     const exitCode = code ?? ExitCode.signal + constants.signals[signal as NodeJS.Signals];
+    await forwarding;
     if (wasAskedToExit || signal !== null) terminateTree();
     await termination;
     return { exitCode, wasAskedToExit };
