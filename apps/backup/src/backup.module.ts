@@ -93,7 +93,17 @@ export class BackupModule {
     });
     const archive = options.archive?.(frames);
     const parts = { client, clusterId, frames, subjects };
-    const context = { ...shared, ...parts, archive, version, log, shutdown, keyring, dataPath };
+    const context = {
+      ...shared,
+      ...parts,
+      archive,
+      version,
+      log,
+      shutdown,
+      keyring,
+      dataPath,
+      memoryLimit: config.memoryLimit,
+    };
     return {
       module: BackupModule,
       services: { [ROLE]: { name, frames } },

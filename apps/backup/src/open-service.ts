@@ -65,6 +65,8 @@ export interface ServiceContext {
   readonly keyring?: Keyring | undefined;
   /** This process's data directory. Scratch stores are created below it. */
   readonly dataPath: string;
+  /** The option `memory_limit`, from which scratch stores are sized. */
+  readonly memoryLimit?: number | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
@@ -177,6 +179,7 @@ export async function openService(
   });
   const restores: RestoreService = new RestoreService({
     features: APPLY_FEATURES,
+    memoryLimit: context.memoryLimit,
     ...jobOptions,
     target,
     clusterId,

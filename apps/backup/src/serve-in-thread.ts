@@ -9,6 +9,7 @@ import { FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
 import { MetricRegistry, observeThread } from '@kvstore/metrics';
 import { startModules } from '@kvstore/nest-kit';
 import {
+  limitGarbage,
   type BackupThreadData,
   type FromBackupThread,
   type ThreadAnswer,
@@ -39,6 +40,7 @@ export async function serveInThread(): Promise<void> {
   const data = workerData as BackupThreadData;
   const { ports, secret, localTag, nodes, clusterId, clusterTag, dataPath } = data;
   const start = await threadStart(data);
+  limitGarbage(start.memory);
   const { cluster, backupName: name } = start.config;
   const metrics = new MetricRegistry();
   observeThread(metrics, { thread: 'backup' });

@@ -23,6 +23,7 @@ import type { Clock, Random, Timers } from '@kvstore/std';
 interface TrialContext {
   readonly client: Parameters<typeof readerAtRevision>[0];
   readonly dataPath: string;
+  readonly memoryLimit?: number | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
@@ -73,7 +74,7 @@ export class TrialRestores {
     repository: Repository,
     rate: number,
   ): Promise<Comparison | undefined> {
-    const { client, dataPath, clock, timers, random, onFatal } = this.#context;
+    const { client, dataPath, memoryLimit, clock, timers, random, onFatal } = this.#context;
     const outOfRoom = new AbortController();
     const { signal } = outOfRoom;
     const checkRoom = async (): Promise<void> => {
@@ -81,7 +82,16 @@ export class TrialRestores {
     };
     const polls = timers.every(ROOM_POLL_MS, () => void checkRoom().catch(onFatal));
     const folder = join(dataPath, 'restored');
-    const options = { repository, backup, folder, features: APPLY_FEATURES, clock, timers, signal };
+    const options = {
+      repository,
+      backup,
+      folder,
+      features: APPLY_FEATURES,
+      memoryLimit,
+      clock,
+      timers,
+      signal,
+    };
     try {
       return await withRestored(options, (scratch) => {
         const { revision } = scratch.machine;

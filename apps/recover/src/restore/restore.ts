@@ -88,6 +88,7 @@ async function build(newNodeFolder: string, options: RestoreOptions): Promise<Re
     folder: newNodeFolder,
     storage,
     features: APPLY_FEATURES,
+    memoryLimit: options.config.memoryLimit,
     timers: systemTimers,
     clock: systemClock,
   };

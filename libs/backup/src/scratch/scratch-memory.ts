@@ -1,6 +1,6 @@
 /**
  * Keeps a scratch store (the temporary store of a restore) within the memory limit of its
- * container, which it may share with a serving node. `scratchSizes` sizes its buffers and caches,
+ * process, which it may share with a serving node. `scratchSizes` sizes its buffers and caches,
  * and `replayMemoryGuard` stops at a log entry that is too heavy.
  */
 import type { LsmConfig } from '@kvstore/lsm';

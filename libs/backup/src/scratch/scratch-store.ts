@@ -62,6 +62,8 @@ export interface ScratchStoreOptions {
   readonly features: readonly ApplyFeature[];
   readonly timers: Timers;
   readonly clock: Pick<Clock, 'wallMs'>;
+  /** The option `memory_limit`. The container's limit applies too. */
+  readonly memoryLimit?: number | undefined;
   readonly config?: Partial<LsmConfig>;
   /**
    * The keys that decrypt a snapshot. Unless `storage` is set, the first also encrypts replayed
@@ -346,7 +348,15 @@ function endSyntheticEntry(store: LsmStore, body: Uint8Array): void {
 }
 
 async function openIn(options: ScratchStoreOptions, lock: DirectoryLock): Promise<Opened> {
-  const { folder, timers, clock, config, thread, backupKeys = [] } = options;
+  const {
+    folder,
+    timers,
+    clock,
+    config,
+    thread,
+    backupKeys = [],
+    memoryLimit = Infinity,
+  } = options;
   const storageOptions = options.storage ?? {
     directory: DIRECTORY,
     label: LABEL,
@@ -361,7 +371,7 @@ async function openIn(options: ScratchStoreOptions, lock: DirectoryLock): Promis
     timers,
     clock,
     keys: KEY_RULES,
-    config: { ...scratchSizes(containerMemory()), ...config },
+    config: { ...scratchSizes(Math.min(memoryLimit, containerMemory())), ...config },
     // A damaged directory fails the open, instead of being moved aside.
     setsAside: false,
     ...(thread && { thread }),

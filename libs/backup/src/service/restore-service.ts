@@ -57,6 +57,7 @@ export interface RestoreServiceOptions {
   readonly client: ClusterCalls;
   /** The features of the state machine, as the cluster's storages have them. */
   readonly features: readonly ApplyFeature[];
+  readonly memoryLimit?: number | undefined;
   /** Whether the cluster encrypts its data at rest. */
   readonly isEncrypted: boolean;
   /** The queue that runs one job at a time. Shared with the backups of the same target. */
@@ -321,6 +322,7 @@ export class RestoreService {
         scratch: {
           folder: this.#scratchPath,
           features: this.#options.features,
+          memoryLimit: this.#options.memoryLimit,
           clock: logClock,
           timers,
         },
