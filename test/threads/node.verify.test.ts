@@ -125,9 +125,8 @@ test('a node without free file descriptors logs that, and leaks no connection', 
   const sockets = Array.from({ length: limit }, () =>
     connect(portOf(node.rest), '127.0.0.1').on('error', () => undefined),
   );
-  for (const line of ['file descriptors are in use', 'could not be passed to a gateway thread']) {
-    await eventually(`the log says "${line}"`, () => node.output.includes(line), WAIT_MS);
-  }
+  const line = 'file descriptors are in use: further connections are closed';
+  await eventually(`the log says "${line}"`, () => node.output.includes(line), WAIT_MS);
   for (const socket of sockets) socket.destroy();
   const idle = /^kvstore_gateway_thread_connections.*"http".* 0$/gm;
   const areClosed = async () => {

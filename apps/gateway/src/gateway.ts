@@ -14,6 +14,7 @@ import { failure, describeMemberFaults, isFailure } from '@kvstore/contract';
 import { API_FEATURES } from '@kvstore/features/api';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { HttpApp, closingResponse } from '@kvstore/nest-kit';
+import { ConnectionRoom } from '@kvstore/process';
 import { clusterStatus, OpenGateways, Service } from '@kvstore/service';
 import { crash, crashIfInvariant } from '@kvstore/std';
 import type { DynamicModule } from '@nestjs/common';
@@ -59,6 +60,7 @@ export class Gateway {
   readonly http: HttpApp;
   readonly routes: DynamicModule;
   readonly #options: GatewayOptions;
+  #stopGuarding: (() => void) | undefined;
   readonly #grpc: GrpcServer;
   readonly #webSockets: WebSockets;
   /**
@@ -185,12 +187,14 @@ export class Gateway {
   }
 
   async #bind(): Promise<PortNumbers> {
-    const { host, httpPort, grpcPort, tls } = this.#options;
-    return {
+    const { host, httpPort, grpcPort, tls, log } = this.#options;
+    const ports = {
       http: await this.http.listen(host, httpPort),
       grpc: await this.#grpc.listen(host, grpcPort, tls),
       etcd: await this.#etcd?.listen(host),
     };
+    this.#stopGuarding = new ConnectionRoom(log).guard(Object.values(ports));
+    return ports;
   }
 
   #startBackgroundWork(): void {
@@ -213,6 +217,7 @@ export class Gateway {
    * connections that came through `createAcceptors` have closed.
    */
   async close(graceMs: number, drained?: Promise<void>): Promise<void> {
+    this.#stopGuarding?.();
     this.#openGateways?.stop();
     // Stop watches first: they never end by themselves, and would keep their connections open for
     // the whole grace period.

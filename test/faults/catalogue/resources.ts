@@ -38,7 +38,7 @@ const auditFile: Need = ({ folder, setVariables }) => {
 };
 
 const fewDescriptorsAreLeft: Metric = {
-  title: '`process_open_fds / process_max_fds` is near 1',
+  title: '`process_open_fds / process_max_fds` is above 0.8',
   async observe({ cluster, victims }) {
     const read = (metric: string): Promise<number> => sumOf(cluster, victims, metric);
     return async () => (await read('process_open_fds')) / (await read('process_max_fds')) > 0.8;
@@ -59,8 +59,6 @@ async function exhaustDescriptors(target: Target): Promise<Repair> {
     await once(socket, 'connect');
     return cluster.log(victims[0] as string).includes('file descriptors are in use');
   });
-  // This leaves room for the connection that reads the metrics.
-  for (const socket of sockets.splice(0, 4)) socket.destroy();
   return async () => {
     for (const socket of sockets) socket.destroy();
   };
@@ -75,7 +73,7 @@ export const resources: readonly Fault[] = [
     symptom: {
       title: 'connections take all file descriptors',
       log: { title: 'the process itself', writers: atVictims },
-      line: 'all N file descriptors are in use: further connections are reset',
+      line: 'most of the N file descriptors are in use: further connections are closed',
       metric: fewDescriptorsAreLeft,
     },
   },

@@ -10,6 +10,7 @@ import { type GatewayThread, listenError } from '@kvstore/lifecycle';
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { httpLimits } from '@kvstore/nest-kit';
+import { ConnectionRoom } from '@kvstore/process';
 import { ConnectionCounts } from './connection-counts.ts';
 import type { PortName } from './ports.ts';
 
@@ -28,6 +29,7 @@ export class SharedPort {
   readonly #parts: SharedPortParts;
   readonly #counts: ConnectionCounts;
   readonly #connectionsMax: number;
+  readonly #room: ConnectionRoom;
   readonly #servers: Server[] = [];
   readonly #logFull: () => void;
   readonly #logTransferFailure: (error: unknown) => void;
@@ -39,6 +41,7 @@ export class SharedPort {
     this.#parts = parts;
     this.#counts = new ConnectionCounts(thread, name);
     this.#connectionsMax = parts.connectionsMax ?? defaults.connectionsMax;
+    this.#room = new ConnectionRoom(log);
     this.#logFull = rarely(() => {
       const full = `${this.#connectionsMax} connections are open on ${name}_port: new connections are closed`;
       const remedy = 'let clients share connections, raise max_connections, or add a gateway';
@@ -77,6 +80,7 @@ export class SharedPort {
   }
 
   #dispatch(socket: Socket): void {
+    if (!this.#room.admit(socket)) return;
     // Choose the thread with the fewest connections. The result is undefined if the port is at its
     // limit.
     const threadIndex = this.#counts.assign(this.#connectionsMax);

@@ -8,7 +8,7 @@
  */
 import diagnostics from 'node:diagnostics_channel';
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
-import { listProc, readProc } from '@kvstore/system';
+import { listProc, openFilesMax } from '@kvstore/system';
 import type { MetricRegistry } from './metric-registry.ts';
 
 /** The diagnostics channel that reports each connection accepted by any server in this process. */
@@ -60,10 +60,4 @@ function openFiles(): number | undefined {
   const descriptors = listProc('self/fd');
   // Subtract the descriptor used to list the directory.
   return descriptors && descriptors.length - 1;
-}
-
-function openFilesMax(): number | undefined {
-  const limits = readProc('self/limits')?.toString() ?? '';
-  const soft = /^Max open files\s+(\d+)/m.exec(limits)?.[1];
-  return soft === undefined ? undefined : Number(soft);
 }

@@ -68,6 +68,7 @@ export { OtherStoreAlarm } from './monitoring/other-store-alarm.ts';
 export { monitorStalls } from './monitoring/stall-monitor.ts';
 export { storedSecrets } from './files/stored-secrets.ts';
 export { unfinishedWorkIn } from './files/unfinished-work.ts';
+export { ConnectionRoom } from './network/connection-room.ts';
 export { memoryLimitBytes } from './memory/memory-limit.ts';
 export { reloadCertificatesOnChange } from './files/certificate-reload.ts';
 export { monitorCertificates } from './monitoring/certificate-monitor.ts';

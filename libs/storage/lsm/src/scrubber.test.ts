@@ -1,4 +1,4 @@
-import { encodeUtf8 } from '@kvstore/std';
+import { DiskError, encodeUtf8 } from '@kvstore/std';
 import { ManualTimers, MemoryEngineFiles, positionAt, UNLEVELED_KEYS } from '@kvstore/testing';
 import { lsmConfig } from './lsm-config.ts';
 import { LsmStore } from './lsm-store.ts';
@@ -58,6 +58,17 @@ test('every live segment is read again, and damage to it is reported', async () 
   damage('2.segment');
   await pass(4);
   expect(told).toMatchObject([{ code: 'SEGMENT_CORRUPT', file: '2.segment' }]);
+});
+
+test('a shortage is no damage, and its segment is read again', async () => {
+  const read: number[] = [];
+  files.segments.verify = (segments) => {
+    read.push(...segments.map(({ id }) => id));
+    if (read.length > 1) return Promise.resolve();
+    return Promise.reject(new DiskError('NO_RESOURCES', 'EMFILE'));
+  };
+  await pass(4);
+  expect([read, told]).toEqual([[1, 1, 2, 3], []]);
 });
 
 test('a segment that was removed during the pause is not read', async () => {

@@ -3,7 +3,7 @@
  * checksums. So damage is found while other storages still have the data, even in segments that no
  * request reads.
  */
-import { crash, type Timer, type Timers } from '@kvstore/std';
+import { crash, DiskError, type Timer, type Timers } from '@kvstore/std';
 import type { SegmentMetadata } from './segment/segment-metadata.ts';
 
 /** A large store is read at this rate. */
@@ -59,8 +59,12 @@ export class Scrubber {
       try {
         await this.#options.verify([segment]);
       } catch (error) {
-        if (!this.#isStopped && error instanceof Error) this.#options.onDamage(error);
-        return;
+        // A shortage of descriptors or memory says nothing about the file, which is read again.
+        if (error instanceof DiskError && error.retryable) this.#checkedIds.delete(segment.id);
+        else {
+          if (!this.#isStopped && error instanceof Error) this.#options.onDamage(error);
+          return;
+        }
       }
     }
     if (!this.#isStopped) this.#scheduleNext(segment?.bytes ?? 0);

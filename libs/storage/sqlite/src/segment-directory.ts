@@ -18,6 +18,7 @@ import {
   type SharedMemtable,
 } from '@kvstore/lsm';
 import { DiskError, type Disk, type DiskFile } from '@kvstore/std';
+import { descriptorBudget } from '@kvstore/system';
 import { DataKeys, type NewFileKey } from './data-keys.ts';
 import { WorkControl } from './duty-cycle.ts';
 import { OpenSegments } from './open-segments.ts';
@@ -35,7 +36,6 @@ const TEMPORARY_SUFFIX = `${SEGMENT_SUFFIX}.partial`;
 const SYNC_BYTES = 4 * 1024 * 1024;
 const HASH_TRIES_MAX = 60;
 const HASH_PAUSE_MS = 1_000;
-const OPEN_SEGMENTS_MAX = 512;
 
 export class SegmentDirectory implements SegmentStore {
   readonly #disk: Disk;
@@ -70,7 +70,7 @@ export class SegmentDirectory implements SegmentStore {
     this.#root = root;
     this.#directory = directory;
     this.#thread = thread;
-    this.#openSegments = new OpenSegments(OPEN_SEGMENTS_MAX, openSegmentBytes);
+    this.#openSegments = new OpenSegments(descriptorBudget().segments, openSegmentBytes);
   }
 
   get encrypts(): boolean {

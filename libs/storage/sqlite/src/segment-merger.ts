@@ -5,12 +5,10 @@
 import { mergeRuns, type MergeTask, type SegmentMetadata, type SegmentSource } from '@kvstore/lsm';
 import { assert } from '@kvstore/std';
 import { DutyCycle } from './duty-cycle.ts';
+import { descriptorBudget } from '@kvstore/system';
 import { OpenSegments } from './open-segments.ts';
 import { SegmentFiles, type BuiltSegment } from './segment-files.ts';
 import { openSegment } from './segment-source.ts';
-
-/** The inputs are read front to back, so few of them are read at the same time. */
-const OPEN_SEGMENTS_MAX = 64;
 
 export interface BuiltMerge {
   readonly segments: readonly BuiltSegment[];
@@ -38,7 +36,7 @@ export function mergeSegments(
 ): BuiltMerge {
   assert(task.options.formatVersion === 2, 'only format 2 has levels');
   const dutyCycle = new DutyCycle(controlMemory);
-  const openSegments = new OpenSegments(OPEN_SEGMENTS_MAX);
+  const openSegments = new OpenSegments(descriptorBudget().mergeInputs);
   const sourceOf = (segment: SegmentMetadata): SegmentSource =>
     lazySource(
       () => openSegment(directory, segment, secrets?.inputs.get(segment.file), openSegments),

@@ -1,0 +1,38 @@
+/**
+ * How a process divides its limit of open files. The highest numbers are kept from connections of
+ * clients, for segments, merges, the log, links and backups. The caches of open segments leave
+ * most of them free.
+ */
+import { readProc } from './linux.ts';
+
+export interface DescriptorBudget {
+  /** Connections of clients get only the descriptors below this number. */
+  readonly connectionsBelow: number;
+  /** The segment files that a store keeps open for reads. */
+  readonly segments: number;
+  /** The segment files that a merge keeps open. It reads them front to back, so it needs few. */
+  readonly mergeInputs: number;
+}
+
+/** Below a fifth, so that the alert at 80 % of the limit fires before connections are closed. */
+const RESERVED_SHARE = 3 / 16;
+const RESERVED_MAX = 2_048;
+const SEGMENTS_MAX = 512;
+const MERGE_INPUTS_MAX = 64;
+
+/** Undefined if the system does not report it. */
+export function openFilesMax(): number | undefined {
+  const limits = readProc('self/limits')?.toString() ?? '';
+  const soft = /^Max open files\s+(\d+)/m.exec(limits)?.[1];
+  return soft === undefined ? undefined : Number(soft);
+}
+
+export function descriptorBudget(limit = openFilesMax() ?? Infinity): DescriptorBudget {
+  const reserved = Math.min(Math.floor(limit * RESERVED_SHARE), RESERVED_MAX);
+  // A restore or a verification opens a second store, with merges of its own.
+  return {
+    connectionsBelow: limit - reserved,
+    segments: Math.min(Math.ceil(reserved / 4), SEGMENTS_MAX),
+    mergeInputs: Math.min(Math.ceil(reserved / 12), MERGE_INPUTS_MAX),
+  };
+}
