@@ -38,6 +38,7 @@ interface Restored {
   readonly keys: number;
   readonly leased_keys?: number;
   readonly new_revision: number;
+  readonly plan: string;
   readonly source: { readonly cluster_id: string; readonly revision: number };
 }
 
@@ -152,9 +153,12 @@ longTest()(
       stderr: expect.stringContaining('replace') as string,
     });
     expect(await contentOf(first, 'k/')).toEqual(writes.at(middle));
-    expect(
-      backup(first, 'restore', '--prefix', 'k/1', '--literal', '--replace', ...from).status,
-    ).toBe(0);
+    const part = ['restore', '--prefix', 'k/1', '--literal', '--replace', ...from];
+    const confirmed = [...part, '--plan', backup(first, ...part, '--dry-run').rows[0]!.plan];
+    await fetch(first.url('k/1-late'), { method: 'PUT', body: 'unconfirmed' });
+    expect(backup(first, ...confirmed).stderr).toContain('(PLAN_CHANGED)');
+    expect((await fetch(first.url('k/1-late'), { method: 'DELETE' })).ok).toBe(true);
+    expect(backup(first, ...confirmed).status).toBe(0);
     const isInside = ([key]: readonly [string, string]): boolean => key.startsWith('k/1');
     expect(await contentOf(first)).toEqual({
       other: 'stays',

@@ -306,6 +306,11 @@ test('the latest, a time and a backup alone are different points', async () => {
   expect(await cluster.lines()).toEqual(history.at(records[1]!.revision));
 });
 
+/** A key that both states have keeps the later of its expiries. */
+function withoutExpiries(lines: readonly string[]): string[] {
+  return lines.map((line) => line.replace(/,"expiresAt":\d+/, ''));
+}
+
 test('a prefix is made equal to the backup, and nothing else is touched', async () => {
   await restore({});
   const before = await cluster.lines();
@@ -322,10 +327,9 @@ test('a prefix is made equal to the backup, and nothing else is touched', async 
   await restore({ namespace: 'a', prefix: 'k/0', from: OLD.id, revision, replace: true });
   const then = history.at(revision).filter(isInside);
   const outside = before.filter((line) => !isInside(line));
-  // A key that both states have keeps the later of its expiries.
-  const comparable = (lines: readonly string[]) =>
-    lines.map((line) => (isInside(line) ? line.replace(/,"expiresAt":\d+/, '') : line)).toSorted();
-  expect(comparable(await cluster.lines())).toEqual(comparable([...then, ...outside]));
+  const after = await cluster.lines();
+  expect(after.filter((line) => !isInside(line))).toEqual(outside);
+  expect(withoutExpiries(after.filter(isInside))).toEqual(withoutExpiries(then));
   expect(cluster.present).toBeLessThan(present + 1_000);
 });
 
@@ -338,7 +342,9 @@ longTest()('keys of a cluster stay without replace, and go with it', async () =>
   });
   expect(await cluster.lines()).toEqual(before);
   await restore({ from: OLD.id, replace: true });
-  expect(await cluster.lines()).toEqual(history.at(history.revision));
+  expect(withoutExpiries(await cluster.lines())).toEqual(
+    withoutExpiries(history.at(history.revision)),
+  );
 });
 
 test('the last good backup is proven and restored after any number of damaged ones', async () => {
@@ -648,6 +654,21 @@ test.each([
     expect(decodeUtf8(cluster.access.document).includes('"needs_credentials":true')).toBe(isMarked);
   },
 );
+
+test('a later backup shows the protection, even if the log lacks its change', async () => {
+  const from = new MemoryTarget();
+  const source = await TestHistory.begin(13);
+  await source.write(5);
+  const [early] = await archive(from, OLD, source, [await source.backup()]);
+  await source.close();
+  await new Repository(from, OLD.id, []).backups.finish({
+    ...early!,
+    id: backupIdOf(Date.parse(early!.time) + 1_000, early!.revision),
+    protection: { rulesRevision: 1, needsCredentials: true },
+  });
+  await restore({ backup: early!.id }, undefined, from);
+  expect(decodeUtf8(cluster.access.document)).toContain('"needs_credentials":true');
+});
 
 test('the mark that a store needs credentials comes back after the last key', async () => {
   const rules = { users: [], roles: [{ name: 'app' }], limits: [] };
