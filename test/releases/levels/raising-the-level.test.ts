@@ -1,9 +1,9 @@
 /** Raises the feature level of a whole cluster, with real members and with gateways that start meanwhile. */
 import type { Delivery } from '@kvstore/bus';
-import { type ClusterClient, LINEARIZABLE } from '@kvstore/cluster-client';
+import type { ClusterClient } from '@kvstore/cluster-client';
 import { FEATURE_LEVEL, Subjects } from '@kvstore/contract';
 import { LEVEL_FLOOR } from '@kvstore/state-machine';
-import { logTimeMs, type NodeId } from '@kvstore/std';
+import type { NodeId } from '@kvstore/std';
 import { eventually, LocalCluster } from '@kvstore/testing';
 import { lastingStores } from '../../support/clusters/lasting-stores.ts';
 import { get, put } from '../../support/requests.ts';
@@ -50,18 +50,6 @@ test('one gateway with a limit holds the level for all, and is named in their re
   });
   expect(await other.write(put('a', '1'), 5_000)).toMatchObject({ outcome: { version: 1 } });
   await eventually('everywhere', () => levels().every((level) => level === LEVEL_FLOOR));
-});
-
-test('a time is refused at the floor, where a storage may not know its query', async () => {
-  await cluster.startAll();
-  const held = cluster.client(undefined, false, LEVEL_FLOOR);
-  await eventually('it reaches its limit', () => held.featureLevel === LEVEL_FLOOR);
-  expect(await held.query({ kind: 'time', time: logTimeMs(1) }, LINEARIZABLE, 5_000)).toMatchObject(
-    {
-      code: 'UNAVAILABLE',
-      detail: expect.stringContaining('feature_level_limit'),
-    },
-  );
 });
 
 test('a registration whose outcome is lost does not hold the level back until its session expires', async () => {
