@@ -92,6 +92,23 @@ export function testKeys(session: Session): void {
     expect(kvstore('put flag yes --content-type text/plain').code).toBe(0);
   });
 
+  test('put takes text for a key of curl -d, for a JSON string, and under a schema for strings', async () => {
+    const schemas = { level: { enum: ['info'] }, zip: { type: 'string' }, port: { maximum: 9 } };
+    for (const [name, schema] of Object.entries(schemas))
+      await kv.call('SchemaSet', { prefix: `typed/${name}`, schema: JSON.stringify(schema) });
+    await kv.put('form', 'a', { contentType: 'application/x-www-form-urlencoded' });
+    await kv.put('quoted', '1.9', { contentType: 'application/json' });
+    const texts = { form: 'b', quoted: '1.10', 'typed/level': 'info', 'typed/zip': '12345' };
+    expect(kvstore(`put ${Object.entries(texts).flat().join(' ')}`).code).toBe(0);
+    const entries = await kv.getMany(Object.keys(texts));
+    expect(entries.map((entry) => entry?.value)).toEqual(Object.values(texts));
+    const { notices } = kvstore('put typed/level debug typed/port 99');
+    expect(notices).toContain('typed/level');
+    expect(await kv.get('typed/port')).toBeUndefined();
+    for (const name of Object.keys(schemas))
+      await kv.call('SchemaDelete', { prefix: `typed/${name}` });
+  });
+
   test('JSON is written, patched and hinted at, and a put without a value is refused', async () => {
     expect(kvstore('put untyped false').notices).toMatch(/hint: untyped .* --json/);
     const put = (more: string) => kvstore(`txn {"operations":[{"type":"put","key":"doc"${more}}]}`);

@@ -6,6 +6,7 @@ import {
   UsageError,
   parseWholeNumber,
 } from '@kvstore/config';
+import { JSON_TYPE } from '@kvstore/std';
 import { CommandError } from '../../command-error.ts';
 import type { Entry, PutOptions, WriteConditions } from '@kvstore/client';
 import { checkDeletedPrefix } from '@kvstore/client/folders';
@@ -19,7 +20,7 @@ import { failAfter, throwIfAnyFailed } from '../partial-failure.ts';
 import { READ_POINT_OPTIONS, readPointOf } from '../read-point.ts';
 import { CONSISTENCY_OPTION, durationOf } from '../session.ts';
 import { validatedJson, decompressedStream, readValue, VALUE_HELP } from '../values.ts';
-import { type TypedValue, withKeptType } from './kept-type.ts';
+import { putTyped, type TypedValue, withKeptType } from './kept-type.ts';
 
 const VERSION_CONDITIONS: Options = {
   'if-revision': { value: 'N', text: 'only if the key was last written at this revision' },
@@ -99,8 +100,6 @@ export function valueForTable(entry: Entry): string {
   return isShown ? entry.text() : `(${entry.size} bytes)`;
 }
 
-const JSON_TYPE = 'application/json';
-
 const put: ClientCommand = {
   name: 'put',
   usage: 'KEY VALUE [KEY VALUE]…',
@@ -149,10 +148,7 @@ const put: ClientCommand = {
     const written = await Promise.allSettled(
       keys.map(async (key, i): Promise<Row> => {
         const { value, type } = values[i] as TypedValue;
-        // Send bytes, because a string with a JSON content type would be encoded as a JSON string.
-        const result = await (type === undefined
-          ? kv.put(key, value, options)
-          : kv.put(key, Buffer.from(value), { ...options, contentType: type }));
+        const result = await putTyped(kv, key, { value, type }, options);
         if (type === undefined && looksLikeJson(value)) jsonLikeKeys.push(key);
         return { key, version: result.version, revision: result.revision };
       }),

@@ -3,6 +3,7 @@
  * file with two readings.
  */
 import { UsageError } from '@kvstore/config';
+import { JSON_TYPE } from '@kvstore/std';
 import { type CellOptions, Column, type ColumnType } from '../csv/column.ts';
 import {
   checkWidth,
@@ -101,7 +102,7 @@ export async function scanCsv(
           place: `line ${row.line}`,
           key: row.cells[keyIndex] ?? '',
           value,
-          contentType: 'application/json',
+          contentType: JSON_TYPE,
         };
       }
     }

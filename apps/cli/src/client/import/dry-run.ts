@@ -1,5 +1,6 @@
 /** `--dry-run`: takes the place of the writer, and shows the first records as they would be stored. */
 import { isUtf8 } from 'node:buffer';
+import { BYTES_TYPE } from '@kvstore/std';
 import { notice } from '../../terminal.ts';
 import type { Output, Row } from '../output.ts';
 import type { Imported } from './imported.ts';
@@ -47,7 +48,7 @@ function rowOf({
     key,
     value: Buffer.from(value).toString(encoding),
     ...(encoding === 'base64' && { encoding }),
-    content_type: contentType ?? 'application/octet-stream',
+    content_type: contentType ?? BYTES_TYPE,
     ...(contentEncoding && { content_encoding: contentEncoding }),
     ...(tags && { tags }),
     ...(ttlMs && { ttl_seconds: ttlMs / 1_000 }),

@@ -1,8 +1,8 @@
 /** The record type shared by all import formats, and the error for a rejected file. */
 import { isUtf8 } from 'node:buffer';
+import { TEXT_TYPE } from '@kvstore/std';
 import { CommandError } from '../../command-error.ts';
 
-export const TEXT_TYPE = 'text/plain';
 const DOUBTS_MAX = 20;
 const [TAB, CARRIAGE_RETURN, SPACE] = [0x09, 0x0d, 0x20];
 

@@ -11,12 +11,12 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { type KvClient, KvError } from '@kvstore/client';
+import { BYTES_TYPE, JSON_TYPE, TEXT_TYPE } from '@kvstore/std';
 import { causeOf, isUnknownOutcome } from '../partial-failure.ts';
 import { isRateLimited } from '../rate-limit.ts';
 import { needsTransaction } from './checks.ts';
-import { type Imported, TEXT_TYPE } from './imported.ts';
+import type { Imported } from './imported.ts';
 
-const DEFAULT_CONTENT_TYPE = 'application/octet-stream';
 /** How long the store remembers an idempotency key, and how much of that time is used for retries. */
 const REMEMBERED_MINUTES = 60;
 const RETRY_MS_MAX = (REMEMBERED_MINUTES / 2) * 60_000;
@@ -97,7 +97,7 @@ export class KeyWrite {
   }
 
   #put(kv: KvClient): Promise<unknown> {
-    const { key, value, contentType = DEFAULT_CONTENT_TYPE, contentEncoding, tags } = this.record;
+    const { key, value, contentType = BYTES_TYPE, contentEncoding, tags } = this.record;
     const idempotencyKey = this.#idempotencyKey;
     return kv.put(key, value, {
       contentType,
@@ -109,7 +109,7 @@ export class KeyWrite {
   }
 
   #transact(kv: KvClient): Promise<unknown> {
-    const { key, value, contentType = DEFAULT_CONTENT_TYPE, contentEncoding, tags } = this.record;
+    const { key, value, contentType = BYTES_TYPE, contentEncoding, tags } = this.record;
     const idempotencyKey = this.#idempotencyKey;
     const operation = {
       type: 'put',
@@ -137,7 +137,7 @@ export function asJsonString<Text extends TypedBytes>(
   if (contentType !== TEXT_TYPE || contentEncoding !== undefined || !isUtf8(value))
     return undefined;
   const json = JSON.stringify(Buffer.from(value).toString());
-  return { ...record, value: Buffer.from(json), contentType: 'application/json' };
+  return { ...record, value: Buffer.from(json), contentType: JSON_TYPE };
 }
 
 export function isJsonText(value: Uint8Array): boolean {

@@ -4,6 +4,7 @@
  * later passes can reject duplicates.
  */
 import { UsageError } from '@kvstore/config';
+import { JSON_TYPE } from '@kvstore/std';
 import { formatOption } from '../csv/options.ts';
 import { minifyJson } from '../json-text.ts';
 import { quoted } from '../quoted.ts';
@@ -74,7 +75,7 @@ async function scanJson(
         place,
         key: keyOf(record, keyColumn),
         value: minifyJson(text),
-        contentType: 'application/json',
+        contentType: JSON_TYPE,
       };
     }
   };

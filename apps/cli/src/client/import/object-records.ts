@@ -3,6 +3,7 @@
  * stored as JSON, without rounding its numbers.
  */
 import { hash } from 'node:crypto';
+import { JSON_TYPE } from '@kvstore/std';
 import { minifyJson } from '../json-text.ts';
 import { quoted } from '../quoted.ts';
 import { type Imported, textRecord, Unreadable } from './imported.ts';
@@ -56,7 +57,7 @@ export async function* objectRecords(
     lastIsNested = /^\{\s*"/.test(source);
     yield source.startsWith('"')
       ? textRecord(place, key, JSON.parse(source) as string)
-      : { place, key, value: minifyJson(source), contentType: 'application/json' };
+      : { place, key, value: minifyJson(source), contentType: JSON_TYPE };
   }
   if (digestByKey.size === 1 && lastIsNested)
     warn('the whole file is one key; --flatten makes a key of each nested value');
