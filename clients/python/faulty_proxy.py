@@ -76,6 +76,6 @@ def fail_last_item(code):
             exchange.body = json.dumps({**request, 'entries': others}).encode()
         results = json.load(exchange.forward())['results'][: len(others)]
         results.append({'key': last['key'], 'status': 'error', 'code': code, 'detail': ''})
-        exchange.answer(200, {}, json.dumps({'results': results}).encode())
+        exchange.answer(200, {}, json.dumps({'results': results, 'revision': 1}).encode())
 
     return fault

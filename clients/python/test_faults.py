@@ -41,6 +41,17 @@ class Writes(BehindProxy):
         self.assertIn('upgrade the gateway', str(self.failure([refuse_as_store('INVALID_ARGUMENT')], self.kv.put, 'a', 1)))
         self.assertNotIn('upgrade', str(self.failure([], self.kv.count, revision=2**40)))
 
+    def test_a_page_of_another_server_is_no_success(self):
+        kv = KvClient(self.proxy.address, timeout=0.05)
+        for page in (b'', b'<html>', b'null', b'{"status": "ok", "revision": "5aa8b6e"}'):
+            faults = [lambda exchange, page=page: exchange.answer(200, {}, page)] * 100
+            for call in (kv.get, kv.delete, kv.watch, lambda key: kv.put(key, 1), lambda key: kv.expire(key, 60)):
+                self.assertIn(self.failure(list(faults), call, 'a').code, ('UNAVAILABLE', 'COMMIT_UNKNOWN'))
+
+    def test_a_redirect_is_named(self):
+        moved = [lambda exchange: exchange.answer(301, {'location': 'https://kv.test/?state=secret'}, b'')]
+        self.assertIn('a redirect to https://kv.test/:', str(self.failure(moved, self.kv.put, 'a', 1)))
+
     def test_a_refused_retry_leaves_the_outcome_unknown(self):
         refusals = [refuse(302), refuse(403), refuse(404), refuse(429, '3600'), refuse_as_store('PERMISSION_DENIED')]
         for refusal in refusals:
@@ -114,7 +125,7 @@ class Connections(unittest.TestCase):
     @staticmethod
     def entry(value):
         entry = {'key': 'k', 'value': value, 'content_type': 'text/plain', 'mod_revision': 1}
-        body = json.dumps({'results': [{'status': 'ok', **entry}]})
+        body = json.dumps({'results': [{'status': 'ok', **entry}], 'revision': 1})
         return f'HTTP/1.1 200 OK\r\ncontent-length: {len(body)}\r\n\r\n{body}'.encode()
 
     def answer_once(self, value):

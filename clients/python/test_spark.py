@@ -58,7 +58,7 @@ def rows_of(reader, partitions):
 
 def admin(method, path, **body):
     data = json.dumps(body).encode() if body else None
-    return kv._api.call(method, f'/admin/{path}', {'namespace': None}, data=data, headers={'content-type': 'application/json'})
+    return kv._api.call(method, f'/admin/{path}', {'namespace': None}, data=data, headers={'content-type': 'application/json'}, read=json.loads)
 
 
 def eventually(condition):

@@ -256,8 +256,18 @@ function clientOperationOf(method: protobuf.Method): ClientOperation {
     namespaced: 'namespace' in fields,
     hasConsistency: 'consistency' in fields,
   };
-  const route = { ...routesOf(method)[0], ...flags };
-  return { name, request, reply, comment: commentOf(method), route };
+  const [route] = routesOf(method);
+  const proof = proofOf(replyOf(method), (route as { readonly answer: string }).answer);
+  return { name, request, reply, comment: commentOf(method), route: { ...route, ...flags, proof } };
+}
+
+/** A member that every successful response has, by which a client tells it from a foreign page. */
+function proofOf(reply: protobuf.Type, bodyField: string): string {
+  if (bodyField === 'value') return 'key';
+  const bodyType = reply.fields[bodyField]?.type;
+  const { fieldsArray } = bodyType === undefined ? reply : reply.lookupType(bodyType);
+  const present = fieldsArray.filter((each) => ruleOf(each) !== 'optional').map(({ name }) => name);
+  return present.includes('revision') ? 'revision' : (present[0] ?? '');
 }
 
 function operationOf(method: protobuf.Method): string {

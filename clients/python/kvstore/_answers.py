@@ -15,17 +15,32 @@ from ._errors import KvError
 
 RELEASE = '0.8.0'
 
+# Each answer that this client asks for has one of these members.
+_PROOFS = {'revision': int, 'mod_revision': int, 'lease': int, 'changes': list}
 _RETRYABLE_REFUSALS = (HTTPStatus.REQUEST_TIMEOUT, HTTPStatus.TOO_MANY_REQUESTS)
 
 
 def error_of(response: HTTPResponse, body: bytes, writes: bool) -> KvError:
-    error = _store_error(response, body) or foreign_error(response.status, writes)
+    error = _store_error(response, body) or foreign_error(response, writes)
     error._retry_after = _seconds_until(response.getheader('retry-after', ''))
     return error
 
 
-def foreign_error(status: int, writes: bool) -> KvError:
+def parse_answer(body: bytes) -> Any:
+    """Raises `ValueError` for the page of a login proxy or of another server, which has none of the store's members."""
+    answer = json.loads(body)
+    if isinstance(answer, dict) and any(type(answer.get(name)) is kind for name, kind in _PROOFS.items()):
+        return answer
+    raise ValueError('the answer is not of the store')
+
+
+def foreign_error(response: HTTPResponse, writes: bool) -> KvError:
+    status = response.status
     message = f'an answer {status} that is not of the store'
+    if 300 <= status < 400:
+        # The query of a login page may hold secrets.
+        target = re.split('[?#]', response.getheader('location', 'another address'))[0]
+        message += f', but a redirect to {target}: use the address of the gateway itself, or log in at its proxy'
     is_refusal = 300 <= status < 500
     if writes and not is_refusal:
         # The proxy may have passed the request on, and lost the answer.

@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 from typing import Any, Callable, Mapping, Optional
 from urllib.parse import quote, urlencode
 
+from ._answers import parse_answer
 from ._checks import check_message
 from ._entry import Entry, parse_entry
 from ._errors import KvError
@@ -42,11 +43,12 @@ class Api:
         *,
         headers: Optional[Mapping[str, str]] = None,
         data: Optional[bytes] = None,
+        read: Callable[[bytes], Any] = parse_answer,
     ) -> Any:
         """A request with its parameters in the URL. Those that are None are left out, also `namespace`."""
         once = {} if method in ('GET', 'POST') else self._idempotency_key()
         query = {**(query or {}), 'message': self.message if once else None}
-        return self._ask(method, path, query, {**(headers or {}), **once}, data, _parse)[1]
+        return self._ask(method, path, query, {**(headers or {}), **once}, data, read)[1]
 
     def post(
         self,
@@ -56,7 +58,7 @@ class Api:
         once: bool = False,
         waits: float = 0,
         retries: Optional[Retries] = None,
-        read: Callable[[bytes], Any] = json.loads,
+        read: Callable[[bytes], Any] = parse_answer,
     ) -> Any:
         """A request with its parameters in a JSON body. `once`: it is a write that must not be applied twice."""
         body = json.dumps(_given({'namespace': self.namespace, 'message': self.message if once else None, **fields})).encode()
@@ -115,10 +117,6 @@ class Api:
 def escape(key: str) -> str:
     """A key as a part of a path."""
     return quote(key, safe='')
-
-
-def _parse(body: bytes) -> Any:
-    return json.loads(body or b'{}')
 
 
 def _given(fields: Mapping[str, Any]) -> dict[str, Any]:

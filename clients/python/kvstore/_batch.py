@@ -6,9 +6,9 @@ been applied, the identical request is repeated. Otherwise the remaining items g
 
 from __future__ import annotations
 
-import json
 from typing import Any, Mapping, Sequence, Union
 
+from ._answers import parse_answer
 from ._api import Api
 from ._errors import KvError, as_kv_error, commit_unknown
 from ._retries import REMEMBERED
@@ -60,7 +60,7 @@ class _Request:
 
     def _read(self, body: bytes) -> None:
         """Raises a retryable error if the request has to be repeated."""
-        results = json.loads(body)['results']
+        results = parse_answer(body)['results']
         for at in self._unsettled():
             self._record(at, results[at])
         unsettled = self._unsettled()

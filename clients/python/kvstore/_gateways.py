@@ -77,7 +77,7 @@ class Gateways:
                 try:
                     return response, read(answer)
                 except ValueError as cause:
-                    raise foreign_error(response.status, 'idempotency-key' in headers) from cause
+                    raise foreign_error(response, 'idempotency-key' in headers) from cause
             except Exception as error:
                 if isinstance(error, KvError) and error.code == 'INTERNAL' and 'idempotency-key' in headers:
                     # The store may fail in this way after it has applied the write.
@@ -144,7 +144,7 @@ class Gateways:
             connection.connect()
             connected(connection)
             response = self._send(connection, 'GET', path, headers, None)
-            if response.status < 300:
+            if response.status < 300 and response.getheader('content-type', '').startswith('text/event-stream'):
                 return response
             error = self._refusal(current, response, response.read(), False)
         except (OSError, http.client.HTTPException) as cause:

@@ -10,7 +10,7 @@ let used: (string | null)[];
 const kv = new KvClient('store.invalid', {
   fetch: (url) => {
     used.push(new URL(url).searchParams.get('namespace'));
-    return Promise.resolve(Response.json({ revision: 1 }));
+    return Promise.resolve(Response.json({ key: 'k', revision: 1 }));
   },
 });
 const tenant = kv.namespace('tenant-b');

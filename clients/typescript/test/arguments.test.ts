@@ -13,7 +13,7 @@ const clientAnswering = (text: string): KvClient =>
   new KvClient('store.invalid', {
     fetch: (url, { body = '' }) => {
       sent.push({ url, body: Buffer.from(body as string).toString() });
-      return Promise.resolve(new Response(text));
+      return Promise.resolve(new Response(text, { headers: { 'kv-revision': '1' } }));
     },
   });
 const kv = clientAnswering(JSON.stringify(ANSWER));

@@ -33,6 +33,7 @@ class FullStore {
     const deleted = entries.slice(0, end === -1 ? undefined : end);
     const results = deleted.map(() => ({ status: 'ok', existed: true }));
     return Response.json({
+      revision: 7,
       results: end === -1 ? results : [...results, { status: 'error', ...FULL }],
     });
   }
@@ -45,7 +46,7 @@ class FullStore {
       return Response.json({ ...FULL, detail: 'the disk is full' }, { status: 503, headers });
     }
     const results = types.map((type) => ({ type, existed: true, version: 1 }));
-    return Response.json({ revision: 7, version: 1, results });
+    return Response.json({ key: 'k', revision: 7, version: 1, results });
   }
 }
 

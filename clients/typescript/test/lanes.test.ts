@@ -9,7 +9,10 @@ function heldClient(options: KvClientOptions = {}) {
   const fetch: Fetch = (url, { signal }) =>
     new Promise((resolve, reject) => {
       sent.push(url);
-      held.push({ url, answer: () => resolve(new Response('{}')) });
+      held.push({
+        url,
+        answer: () => resolve(new Response('{}', { headers: { 'kv-revision': '1' } })),
+      });
       signal.addEventListener('abort', () => reject(new Error('aborted')));
     });
   const kv = new KvClient('store.test', { fetch, ...options });

@@ -37,7 +37,8 @@ test.each([
     if (url.includes('keep-alive')) {
       renewals++;
       const headers = { 'content-type': 'application/problem+json' };
-      return Response.json({ code: 'LEASE_NOT_FOUND' }, status === 200 ? {} : { status, headers });
+      if (status === 200) return Response.json({ lease: grants });
+      return Response.json({ code: 'LEASE_NOT_FOUND' }, { status, headers });
     }
     if (++grants === 1) await sleep(1_100);
     return Response.json({ lease: grants });

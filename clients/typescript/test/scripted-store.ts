@@ -67,7 +67,7 @@ export class ScriptedStore {
       response.end(JSON.stringify(problem));
       return;
     }
-    response.writeHead(200, { 'content-type': 'application/json' });
+    response.writeHead(200, { 'content-type': 'application/json', 'kv-revision': '0' });
     response.end(JSON.stringify(answer));
   }
 }

@@ -69,7 +69,7 @@ test('a retried revocation that finds no lease may have deleted its keys', async
 
 test('an item that only the retry of a batch refuses has an unknown outcome', async () => {
   const results = [{ status: 'ok' }, { code: 'CONDITION_FAILED' }, { code: 'PERMISSION_DENIED' }];
-  const { kv } = clientWith([lost, () => Response.json({ results })]);
+  const { kv } = clientWith([lost, () => Response.json({ results, revision: 7 })]);
   const reply = await kv.call('BatchDelete', { keys: ['a', 'b', 'c'] });
   expect(reply.results?.map(({ code }) => code)).toEqual([
     undefined,

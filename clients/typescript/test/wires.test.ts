@@ -97,7 +97,7 @@ describe.each(['the dispatcher', 'fetch'])('through %s', (wire) => {
 
   test('large bodies on concurrent connections stay apart', async () => {
     using server = await RawServer.start(({ socket, body }) =>
-      socket.write(response(JSON.stringify({ echo: body }))),
+      socket.write(response(JSON.stringify({ echo: body }), 'kv-revision: 0\r\n')),
     );
     const kv = connect(server.url);
     const values = ['ä', 'b', '🙂'].map((text) => text.repeat(300_000));
@@ -106,7 +106,9 @@ describe.each(['the dispatcher', 'fetch'])('through %s', (wire) => {
   });
 
   test('an answer without content ends without a length', async () => {
-    using server = await RawServer.start(({ socket }) => socket.write('HTTP/1.1 204 No\r\n\r\n'));
+    using server = await RawServer.start(({ socket }) =>
+      socket.write('HTTP/1.1 204 No\r\nkv-revision: 1\r\n\r\n'),
+    );
     expect(await connect(server.url).delete('k')).toBe(true);
   });
 
@@ -185,20 +187,36 @@ describe.each(['the dispatcher', 'fetch'])('through %s', (wire) => {
     const to = (location: string, status: number) =>
       response('', `location: ${location}\r\n`, `${status} Moved`);
 
-    test.each([
-      [307, 'POST /new', true],
-      [308, 'POST /new', true],
-      [302, 'GET /new', false],
-      [303, 'GET /new', false],
-    ])('with %i turns a POST into %s', async (status, line, hasBody) => {
-      using server = await RawServer.start((request) =>
+    const redirectingWith = (status: number) =>
+      RawServer.start((request) =>
         request.line.endsWith('/new') ? answer(request) : request.socket.write(to('/new', status)),
       );
+
+    test.each([307, 308])('with %i is followed with the same request', async (status) => {
+      using server = await redirectingWith(status);
       await connect(server.url, { token: 't' }).call('BatchGet', { keys: ['k'] });
       const [first, second] = [server.requests[0], server.requests.at(-1)];
-      expect(server.requests.filter((each) => each.line === line)).toHaveLength(1);
-      expect(second).toMatchObject({ line, body: hasBody ? first?.body : '' });
+      expect(server.requests.filter((each) => each.line === 'POST /new')).toHaveLength(1);
+      expect(second).toMatchObject({ line: 'POST /new', body: first?.body });
       expect(second?.headers['authorization']).toBe('Bearer t');
+    });
+
+    test.each([301, 302, 303])('with %i fails a write, and is named', async (status) => {
+      using server = await redirectingWith(status);
+      await expect(connect(server.url).delete('k')).rejects.toMatchObject({
+        code: 'UNAVAILABLE',
+        message: expect.stringContaining('redirects to /new:'),
+      });
+      expect(server.requests.filter(({ line }) => line.endsWith('/new'))).toEqual([]);
+    });
+
+    test('of a read to a login page is named', async () => {
+      using server = await RawServer.start(({ line, socket }) =>
+        socket.write(line.endsWith('/login') ? response('{}') : to('/login', 302)),
+      );
+      await expect(connect(server.url).get('k')).rejects.toThrow(
+        `redirects to ${server.url}/login`,
+      );
     });
 
     test('to another origin drops the credentials', async () => {

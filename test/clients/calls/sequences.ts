@@ -94,7 +94,10 @@ export function testSequences(store: Store): void {
       sent.push((JSON.parse(request.body as string) as { entries: unknown[] }).entries.length);
       if (count > 1) return fetch(url, request);
       const { results } = JSON.parse(await (await sendFirst(3, url, request)).text());
-      return Response.json({ results: [...results, { status: 'error', code: 'NOT_PRIMARY' }] });
+      return Response.json({
+        results: [...results, { status: 'error', code: 'NOT_PRIMARY' }],
+        revision: 1,
+      });
     });
     await Promise.all(upTo(10).map((n) => kv.put('k', n)));
     expect([await valuesOf(kv, 'k'), sent]).toEqual([upTo(10), [9, 6]]);

@@ -32,7 +32,7 @@ const server = createServer((request, response) => {
       requests.push(JSON.stringify([method, url.replace(/timeout=\w+/, ''), others, body]));
       // A watch begins with a listing of one key, and would never end.
       const isListing = /^\/api\/v1\/(?:keys\?|namespaces)/.test(url) && !/limit=1&/.test(url);
-      const listing = { entries: [{ key: '300/a', value: 'b' }], count: 1 };
+      const listing = { entries: [{ key: '300/a', value: 'b' }], count: 1, revision: 1 };
       const type = isListing ? 'application/json' : 'application/problem+json';
       response.writeHead(isListing ? 200 : 403, { 'content-type': type });
       response.end(JSON.stringify(isListing ? listing : { code: 'PERMISSION_DENIED', detail: '' }));

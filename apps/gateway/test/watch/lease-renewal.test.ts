@@ -20,7 +20,7 @@ test('the client renews while the gateway cannot, and gives up if it cannot eith
     if (!url.includes('keep-alive')) return fetch(url, request);
     if (!isReachable) throw new TypeError('fetch failed');
     ownRenewals++;
-    return Response.json({});
+    return Response.json({ lease: 1 });
   };
   const address = `127.0.0.1:${gateway.gateway.httpPort}`;
   await using kv = new KvClient(address, { timeout: '60s', fetch: elsewhere });

@@ -211,7 +211,7 @@ export class LargeValues {
       min_revision: mod_revision,
       ...(options.isEventual && { consistency: 'eventual' }),
     });
-    const call = { ...request, headers: {}, isStreamed: true };
+    const call = { ...request, headers: {}, isStreamed: true, proof: '' };
     return this.#transport.run(call, this.#credentials, options, ({ headers, body }) => {
       if (!body)
         throw new KvError('UNIMPLEMENTED', 'large values need a fetch whose responses have a body');
@@ -244,7 +244,9 @@ export class LargeValues {
         readonly errors?: readonly { readonly extensions: Problem }[];
       };
       if (errors?.[0] !== undefined) throw errorFromProblem(errors[0].extensions);
-      if (!data?.key) throw new KvError('KEY_NOT_FOUND', 'There is no such key in this namespace.');
+      if (data?.key === undefined) throw new TypeError('the answer has no key');
+      if (data.key === null)
+        throw new KvError('KEY_NOT_FOUND', 'There is no such key in this namespace.');
       const { value, modRevision: revision } = data.key;
       return {
         revision,

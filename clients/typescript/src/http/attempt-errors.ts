@@ -9,6 +9,25 @@ import { innermost, type SystemError } from './system-errors/system-error.ts';
 
 const REQUEST_TIMEOUT = 408;
 const TOO_MANY_REQUESTS = 429;
+const NOT_MODIFIED = 304;
+/** What a browser shows of a redirect that it has not followed. */
+const OPAQUE_REDIRECT = 0;
+
+/** An error, or a redirect that was not followed. */
+export function isFailure({ status }: Answer): boolean {
+  return status === OPAQUE_REDIRECT || (status >= 300 && status !== NOT_MODIFIED);
+}
+
+/**
+ * Throws unless a success is the store's, and not the page of a login proxy or of another server.
+ * The frequent answers have the header, so their bodies are not parsed twice.
+ */
+export function checkProof({ status, headers, text }: Answer, proof = ''): void {
+  if (proof === '' || status >= 300 || headers.get('kv-revision') !== null) return;
+  const member = (JSON.parse(text) as Readonly<Record<string, unknown>>)[proof];
+  if (proof === 'revision' ? typeof member !== 'number' : member === undefined)
+    throw new TypeError(`the answer has no ${proof}`);
+}
 
 export function errorFromAnswer(answer: Answer, endpoint: Endpoint, isWrite: boolean): KvError {
   const { status } = answer;
@@ -42,7 +61,13 @@ function retryAfterSeconds({ headers }: Answer): number {
   return /^[\d.]+$/.test(text) ? Number(text) : (Date.parse(text) - Date.now()) / 1_000;
 }
 
-export function describeForeignAnswer({ status, text }: Answer, { url }: Endpoint): string {
+export function describeForeignAnswer(answer: Answer, { url }: Endpoint): string {
+  const { status, headers, text, redirectedTo } = answer;
+  const isRedirect = isFailure(answer) && status < 400;
+  const target = isRedirect ? (headers.get('location') ?? 'another address') : redirectedTo;
+  // The query of a login page may hold secrets.
+  if (target !== undefined)
+    return `${url} redirects to ${target.replace(/[?#].*/s, '')}: use the address of the gateway itself, or log in at its proxy`;
   const shown = text.trim().slice(0, 100);
   return `${url} answered ${status}, which did not come from the store: ${JSON.stringify(shown)}`;
 }

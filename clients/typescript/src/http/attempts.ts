@@ -8,7 +8,7 @@
  */
 import { KvError } from '../model/errors.ts';
 import { nowMs } from '../runtime/clock.ts';
-import { errorFromAnswer, hasCode, networkError } from './attempt-errors.ts';
+import { errorFromAnswer, hasCode, isFailure, networkError } from './attempt-errors.ts';
 import { Deadline, msUntil, withinTime } from './deadline.ts';
 import type { Endpoint, Endpoints } from './endpoints.ts';
 import { type ExpectedStore, STORE_ID_HEADER } from './expected-store.ts';
@@ -94,7 +94,7 @@ export class Attempts {
     try {
       const request = { method, baseUrl: endpoint.url, path, headers, body, isStreamed };
       const answer = await this.#wire(request, deadline);
-      if (answer.status >= 400 && !hasCode(answer, expectedCode))
+      if (isFailure(answer) && !hasCode(answer, expectedCode))
         throw errorFromAnswer(answer, endpoint, isWrite);
       this.#endpoints.recordAnswer(endpoint, nowMs() - startedAt);
       return answer;

@@ -111,7 +111,7 @@ export class Endpoints {
   }
 }
 
-/** Normalizes an address to a base URL. The scheme defaults to `http://`. */
+/** Normalizes an address to a base URL. The scheme defaults to `http://`, and `/api/v1` is implied. */
 function urlOf(address: string): string {
   checkText(address, 'the address of a gateway');
   const text = /^[a-z][a-z\d+.-]*:\/\//i.test(address) ? address : `http://${address}`;
@@ -123,7 +123,7 @@ function urlOf(address: string): string {
       `${JSON.stringify(addressWithoutSecrets(address))} is not a gateway address: write http://HOST:PORT${advice}`,
     );
   }
-  return `${url.origin}${url.pathname.replace(/\/+$/, '')}`;
+  return `${url.origin}${url.pathname.replace(/(?:\/api\/v1)?\/*$/, '')}`;
 }
 
 function isHttpBaseUrl(url: URL): boolean {

@@ -6,12 +6,15 @@ export interface FetchRequest {
   readonly headers: Readonly<Record<string, string>>;
   readonly signal: AbortSignal;
   readonly body?: string | Uint8Array<ArrayBuffer>;
+  readonly redirect?: 'manual';
 }
 
 export interface FetchAnswer {
   readonly status: number;
   readonly headers: { get(name: string): string | null };
   text(): Promise<string>;
+  readonly redirected?: boolean;
+  readonly url?: string;
   /** Needed only for large values. */
   readonly body?: ReadableStream<Uint8Array> | AsyncIterable<Uint8Array> | null;
 }
@@ -20,6 +23,8 @@ export interface FetchAnswer {
 export interface Answer {
   readonly status: number;
   readonly headers: FetchAnswer['headers'];
+  /** The URL that has answered, if a redirect was followed. */
+  readonly redirectedTo?: string | undefined;
   /** Empty if the answer is streamed. */
   readonly text: string;
   /** Set if the answer is streamed. */

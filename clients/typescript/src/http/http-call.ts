@@ -16,6 +16,8 @@ export interface HttpCall {
    * gave none.
    */
   readonly needsIdempotencyKey: boolean;
+  /** A member that the store's answer always has. Without one, the reader checks the answer. */
+  readonly proof?: string;
   /** The errors that are final even after an attempt whose outcome is unknown. */
   readonly finalCodes?: readonly KvErrorCode[];
   /** An error that is a usual result. Its answer goes to the reader, which saves a stack trace. */

@@ -113,6 +113,7 @@ export function buildHttpCall<Name extends OperationName>(
     once: takesIdempotencyKey,
     namespaced,
     hasConsistency,
+    proof,
   } = routes[name];
   const hasJsonBody = bodyField === '*';
   const remainingFields: Fields = {};
@@ -135,7 +136,15 @@ export function buildHttpCall<Name extends OperationName>(
   const lane = laneOf(name, request);
   const mayWait = lane === 'long-poll' || lane === 'catch-up';
   const isQuick = !mayWait && !remainingFields['count_only'] && QUICK_OPERATION.test(name);
-  const traits = { isWrite, needsIdempotencyKey, finalCodes, lane, takesConsistency, isQuick };
+  const traits = {
+    isWrite,
+    needsIdempotencyKey,
+    finalCodes,
+    lane,
+    takesConsistency,
+    isQuick,
+    proof,
+  };
   if (hasJsonBody) {
     headers['content-type'] = 'application/json';
     return {

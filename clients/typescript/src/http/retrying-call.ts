@@ -12,7 +12,7 @@ import type { CallOptions } from '../model/options.ts';
 import { Backoff, withJitter } from '../runtime/backoff.ts';
 import { nowMs } from '../runtime/clock.ts';
 import { sleep } from '../runtime/timer.ts';
-import { describeForeignAnswer } from './attempt-errors.ts';
+import { checkProof, describeForeignAnswer } from './attempt-errors.ts';
 import type { Attempts } from './attempts.ts';
 import type { Credentials } from './credentials.ts';
 import { msUntil } from './deadline.ts';
@@ -175,9 +175,10 @@ export class RetryingCall {
     return mayReuseConnection && isSilenceUnusual ? shareMs : leftMs;
   }
 
-  /** An answer that cannot be parsed was sent or damaged by another server, such as a proxy. */
+  /** An answer that is not the expected one was sent or damaged by another server, such as a proxy. */
   #resultOf<Result>(answer: Answer, read: AnswerReader<Result>): Result {
     try {
+      checkProof(answer, this.#call.proof);
       return read(answer, this.#failed?.unknownSince !== undefined);
     } catch (cause) {
       if (cause instanceof KvError) throw cause;

@@ -8,7 +8,7 @@ const BEGUN = { since: '2026-12-23T02:00:00.000Z', phase: 'copying', ticket: 'ti
 
 function failedWith(message: string, since = BEGUN.since): object {
   const trouble = { code: 'REFUSED', message, remedy: 'Go back.' };
-  return { restore: { since, phase: 'failed', trouble } };
+  return { target: 'b', restore: { since, phase: 'failed', trouble } };
 }
 
 test.each([
