@@ -1,11 +1,13 @@
 """Batches, listings, updates, leases and locks. They need a node: KVSTORE_REST is its address."""
 
 import gzip
+import json
 import threading
 import time
 import unittest
 import uuid
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from unittest.mock import patch
 from urllib.request import Request, urlopen
 
@@ -137,12 +139,25 @@ class Operations(unittest.TestCase):
         for stored, change, expected in (
             (5, lambda count: count + 1, 6),
             (5, lambda count: str(count + 1), '6'),
-            ('5', lambda count: count * 2, 10),
             ('5', lambda text: text + '5', '55'),
         ):
             self.kv.put('n', stored)
             self.kv.update('n', change)
             self.assertEqual((self.kv.get('n').value, self.kv.increment('n')), (expected, int(expected) + 1))
+
+    def test_an_update_that_takes_text_for_a_number_is_refused(self):
+        for stored, content_type in (('5', None), ('1.5', 'application/x-www-form-urlencoded'), (b'5', None)):
+            self.kv.put('n', stored, content_type=content_type)
+            with self.assertFails('.*uses it as a number'):
+                self.kv.update('n', lambda count: count * 2)
+            self.assertEqual(self.kv.get('n').value, stored)
+
+    def test_values_are_read_by_the_table_of_all_clients(self):
+        table = Path(__file__).parents[2] / 'libs/platform/std/src/values/testdata/kinds.json'
+        for kind, content_types in json.loads(table.read_text()).items():
+            for content_type in content_types:
+                self.kv.put('n', b'5', content_type=content_type)
+                self.assertEqual(self.kv.get('n').value, {'json': 5, 'text': '5', 'bytes': b'5'}[kind], content_type)
 
     def test_an_update_that_only_changes_its_argument_is_refused(self):
         self.kv.put('cart', ['tea'])

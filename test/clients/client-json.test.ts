@@ -42,8 +42,7 @@ describe.each(Object.entries(WAYS))('%s of a counter', (_way, apply) => {
   test.each<[string, Change, unknown]>([
     ['JSON', (n) => n + 1, 6],
     ['JSON', (n) => String(Number(n) + 1), '6'],
-    ['text', (n) => n + 1, 6],
-    ['text', (n) => 1 + n, 6],
+    ['text', (n) => Number(n) + 1, 6],
     ['text', (n) => `${n}1`, '51'],
     ['text', (n) => (n as unknown as string).concat('1'), '51'],
     ['text', (n) => String(Number(n) * 10), '50'],
@@ -53,6 +52,45 @@ describe.each(Object.entries(WAYS))('%s of a counter', (_way, apply) => {
     await apply(change);
     expect((await kv.get('n'))?.value).toBe(expected);
     expect(await kv.increment('n')).toBe(Number(expected) + 1);
+  });
+
+  describe.each(['text/plain', 'application/x-www-form-urlencoded', 'application/octet-stream'])(
+    'that has the type %s',
+    (contentType) => {
+      test.each<[string, Change]>([
+        ['5', (n) => n + 1],
+        ['1.5', (n) => 1 + n],
+        ['false', (flag) => !flag],
+        ['{"a":1}', (members) => ({ ...(members as unknown as object), b: 2 })],
+        ['[1]', (items) => [...(items as unknown as number[]), 2]],
+      ])('is refused if the function takes %s for JSON', async (text, change) => {
+        await kv.put('n', Buffer.from(text), { contentType });
+        await expect(apply(change)).rejects.toThrow('but the function uses it as JSON');
+        expect((await kv.get('n'))?.text()).toBe(text);
+      });
+    },
+  );
+});
+
+test.each<(cart?: string[]) => unknown>([
+  (cart = []) => cart.push('milk'),
+  async (cart) => (cart ?? []).push('milk'),
+])('the update of a missing key by %s is refused', async (change) => {
+  await expect(kv.update('none', change as never)).rejects.toThrow('has returned 1');
+  await expect(kv.collection('', z.any()).update('none', change)).rejects.toThrow('has returned 1');
+  expect(await kv.get('none')).toBeUndefined();
+});
+
+describe.each([
+  ['z.bigint()', z.bigint()],
+  ['z.coerce.bigint()', z.coerce.bigint()],
+])('a collection with %s', (_name, id) => {
+  test.each([5n, 1_234_567_890_123_456_800n, ID])('keeps %s exact', async (given) => {
+    const rows = kv.collection('', z.object({ id, n: z.number().max(2 ** 61) }));
+    await rows.put('row', { id: given, n: 2 ** 60 });
+    await rows.update('row', (row) => row);
+    expect((await rows.get('row'))?.value).toEqual({ id: given, n: 2 ** 60 });
+    await expect(rows.patch('row', { n: 2 ** 62 })).rejects.toThrow(/schema: n: Too big[^;]*$/);
   });
 });
 

@@ -29,7 +29,7 @@ type Entry struct {
 }
 
 // Decode reads the value as JSON, and skips a byte-order mark. The error names the key, and wraps that of encoding/json.
-// In an interface{}, an integer that a float64 would round is a json.Number, which Put writes back exactly.
+// In an interface{}, a number that a float64 would round is a json.Number, which Put writes back exactly.
 func (e *Entry) Decode(target interface{}) error {
 	cause := unmarshalExactly(bytes.TrimPrefix(e.Value, []byte("\ufeff")), target)
 	if cause == nil {

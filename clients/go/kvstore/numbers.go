@@ -10,7 +10,7 @@ import (
 // 2^53 has this many digits.
 const longDigits = 16
 
-// unmarshalExactly is json.Unmarshal, except that an interface{} gets a json.Number for an integer that a float64 would round.
+// unmarshalExactly is json.Unmarshal, except that an interface{} gets a json.Number for a number that a float64 would round.
 func unmarshalExactly(text []byte, target interface{}) error {
 	if !hasLongDigits(text) || !json.Valid(text) {
 		return json.Unmarshal(text, target)
@@ -25,6 +25,9 @@ func unmarshalExactly(text []byte, target interface{}) error {
 func hasLongDigits(text []byte) bool {
 	digits := 0
 	for _, char := range text {
+		if char == '.' {
+			continue
+		}
 		if char < '0' || char > '9' {
 			digits = 0
 		} else if digits++; digits == longDigits {
@@ -40,7 +43,7 @@ type pointer struct {
 	of      reflect.Type
 }
 
-// restoreFloats replaces each json.Number in an interface{} by a float64, unless that would change an integer. The target may
+// restoreFloats replaces each json.Number in an interface{} by a float64, unless that would round it. The target may
 // have had pointers in a cycle before it was decoded into, so each is followed once.
 func restoreFloats(value reflect.Value, seen map[pointer]bool) {
 	switch value.Kind() {
@@ -83,8 +86,16 @@ func floatUnlessRounded(number json.Number) interface{} {
 	if err != nil {
 		return number
 	}
-	if written, _ := json.Marshal(float); string(written) != number.String() && !strings.ContainsAny(number.String(), ".eE") {
-		return number
+	written, _ := json.Marshal(float)
+	stored := number.String()
+	if strings.ContainsAny(stored, ".eE") && significantDigits(stored) == significantDigits(string(written)) || stored == string(written) {
+		return float
 	}
-	return float
+	return number
+}
+
+// significantDigits gives 12 for -0.0120e5.
+func significantDigits(number string) string {
+	mantissa := strings.SplitN(strings.ToLower(number), "e", 2)[0]
+	return strings.Trim(strings.Replace(mantissa, ".", "", 1), "-0")
 }

@@ -2,6 +2,9 @@ package kvstore
 
 import (
 	"encoding/json"
+	"fmt"
+	"math/big"
+	"math/rand"
 	"testing"
 )
 
@@ -25,5 +28,21 @@ func TestLargeIntegersAreWrittenBackAsTheyWereRead(t *testing.T) {
 	}
 	if typed.ID != json.Number("1234567890123456789") || typed.N != 1.0 || typed.Items[2] != float64(1<<53) || members["N"] != 1.0 {
 		t.Error(typed, members)
+	}
+}
+
+func TestRandomNumbersAreWrittenBackExactly(t *testing.T) {
+	random := rand.New(rand.NewSource(1))
+	digits := func() int64 { return random.Int63() >> random.Intn(63) }
+	for i := 0; i < 10000; i++ {
+		text := fmt.Sprintf("%d.%de%d", digits(), digits(), random.Intn(40)-20)
+		var decoded interface{}
+		must(t, (&Entry{Value: []byte(text)}).Decode(&decoded))
+		written, err := writeOf(decoded, nil)
+		must(t, err)
+		before, _ := new(big.Rat).SetString(text)
+		if after, _ := new(big.Rat).SetString(string(written.value)); before.Cmp(after) != 0 {
+			t.Fatal(text, string(written.value))
+		}
 	}
 }

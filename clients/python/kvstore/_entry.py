@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import base64
-import json
 import re
 from dataclasses import dataclass, field
 from datetime import datetime
@@ -11,12 +10,15 @@ from typing import Any, Mapping, Optional
 
 from ._checks import check_count, check_tags, check_text
 from ._errors import KvError, invalid
+from ._json import from_json, to_json
 
 # Larger values are sent and read by themselves.
 SMALL_MAX = 320 * 1024
 # What the store accepts for an addition.
 INTEGER_MAX = 2**53 - 1
 _BYTES = 'application/octet-stream'
+_JSON_TYPES = re.compile(r'application/([^;\s]+\+)?json\s*(;|$)', re.IGNORECASE)
+_BYTES_TYPES = re.compile(r'application/octet-stream\s*(;|$)|$', re.IGNORECASE)
 _BYTES_LIKE = (bytes, bytearray, memoryview)
 
 
@@ -75,10 +77,10 @@ def encode_value(value: Any, content_type: Optional[str] = None) -> tuple[bytes,
         raise invalid(f'content_type must be printable ASCII, such as "text/csv", not {content_type!r}')
     if isinstance(value, _BYTES_LIKE):
         return bytes(value), content_type or _BYTES
-    if isinstance(value, str) and not _is_json(content_type or ''):
+    if isinstance(value, str) and kind_of(content_type or '') != 'json':
         return value.encode(), content_type or 'text/plain'
     try:
-        return json.dumps(value, ensure_ascii=False, allow_nan=False).encode(), content_type or 'application/json'
+        return to_json(value).encode(), content_type or 'application/json'
     except ValueError as cause:
         raise invalid(f'the value cannot be written as JSON: {cause}') from cause
 
@@ -101,13 +103,14 @@ def put_fields(ttl: Any, tags: Optional[Mapping[str, str]], lease: Optional[int]
 
 def kept_format(entry: Entry, value: Any) -> tuple[Optional[str], Optional[str]]:
     """The content type and encoding of the entry, as far as `value` is read back correctly with them."""
-    kind = entry.content_type or _BYTES
+    stored_type = entry.content_type or _BYTES
+    kind = kind_of(stored_type)
     if isinstance(value, _BYTES_LIKE):
-        return (kind if entry.content_encoding or not _is_json(kind) else None), entry.content_encoding
+        return (stored_type if entry.content_encoding or kind != 'json' else None), entry.content_encoding
     if is_integer_text(value) and type(entry.value) is int:
         # Digits that replace a counter are stored as text, because `increment` refuses a JSON string.
         return None, None
-    return (kind if _is_json(kind) or (isinstance(value, str) and kind != _BYTES) else None), None
+    return (stored_type if kind == 'json' or (kind == 'text' and isinstance(value, str)) else None), None
 
 
 def is_integer_text(value: Any) -> bool:
@@ -115,13 +118,17 @@ def is_integer_text(value: Any) -> bool:
     return isinstance(value, str) and re.fullmatch('-?[0-9]{1,16}', value) is not None and abs(int(value)) <= INTEGER_MAX
 
 
-def _is_json(content_type: str) -> bool:
-    return content_type.split(';')[0] == 'application/json'
+def kind_of(content_type: str) -> str:
+    """'json', 'text' or 'bytes', for an uncompressed UTF-8 value. All clients follow the table in docs/reference/values.md."""
+    if _JSON_TYPES.match(content_type):
+        return 'json'
+    return 'bytes' if _BYTES_TYPES.match(content_type) else 'text'
 
 
 def _decoded(stored: dict[str, Any], data: Optional[bytes]) -> Any:
     """The value, or a `KvError` that says why it cannot be read."""
-    text, kind = stored.get('value', ''), stored.get('content_type', '')
+    text = stored.get('value', '')
+    kind = 'bytes' if stored.get('content_encoding') else kind_of(stored.get('content_type', ''))
     if data is not None:
         try:
             text = data.decode()
@@ -129,15 +136,15 @@ def _decoded(stored: dict[str, Any], data: Optional[bytes]) -> Any:
             return data
     elif stored.get('encoding') == 'base64':
         return base64.b64decode(text)
-    if _is_json(kind):
+    if kind == 'json':
         try:
             # The store's schemas and indexes skip a byte-order mark too.
-            return json.loads(text[1:] if text.startswith('\ufeff') else text)
+            return from_json(text[1:] if text.startswith('\ufeff') else text)
         except (ValueError, RecursionError) as cause:
             error = invalid(f"the value of {stored['key']!r} is marked as JSON, but cannot be parsed: {cause}")
             error.key, error.data = stored['key'], text.encode()
             return error
-    return text.encode() if kind == _BYTES else text
+    return text.encode() if kind == 'bytes' else text
 
 
 def parse_entry(stored: dict[str, Any], data: Optional[bytes] = None) -> Entry:

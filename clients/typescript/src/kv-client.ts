@@ -8,7 +8,7 @@ import { withOnlyNamespace } from './calls/only-namespace.ts';
 import { CallContext } from './calls/call-context.ts';
 import { writesIn } from './collections/collection-writes.ts';
 import { Collection } from './collections/collection.ts';
-import type { StandardSchema } from './collections/value-schema.ts';
+import type { StandardSchema } from './collections/schema-validation.ts';
 import type { Config } from './config/config.ts';
 import type { ConfigOptions } from './config/options.ts';
 import { Connection, CONNECTION_RULES, type ConnectionOptions } from './connection.ts';

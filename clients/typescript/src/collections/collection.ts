@@ -7,6 +7,7 @@
  * decoded at all.
  */
 import type { MergePatch, PatchOptions } from '../keys/patch.ts';
+import { firstValue } from '../keys/update.ts';
 import { identityOf } from '../live/view/view-cache.ts';
 import type { View } from '../live/view/view.ts';
 import { type ViewOptions, type ViewScope, watchView } from '../live/view/watch-view.ts';
@@ -31,7 +32,8 @@ import type { Written } from '../model/written.ts';
 import type { CountMatchesOptions, FindOptions } from '../queries/find.ts';
 import { checkExact, type ExactMatch, type Match } from '../queries/match.ts';
 import { type CollectionWrites, writesThrough, type WritingClient } from './collection-writes.ts';
-import { type InputOf, type OutputOf, type StandardSchema, ValueSchema } from './value-schema.ts';
+import type { StandardSchema } from './schema-validation.ts';
+import { type InputOf, type OutputOf, ValueSchema } from './value-schema.ts';
 
 /** The part of the client that a collection needs. */
 interface CollectionClient extends WritingClient {
@@ -132,7 +134,7 @@ export class Collection<Schema extends StandardSchema> {
     checkFunction(change, 'change');
     const fullKey = this.#fullKeyOf(key);
     const checkedChange = async (_value: unknown, entry: Entry | undefined) => {
-      const next = await (entry ? this.#schema.applyChange(entry, change) : change(undefined));
+      const next = await (entry ? this.#schema.applyChange(entry, change) : firstValue(change));
       if (next !== undefined) await this.#schema.checkWrite(fullKey, next);
       return next;
     };

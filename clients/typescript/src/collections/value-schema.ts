@@ -5,30 +5,20 @@
  * Invariant: a value that may be written can be read again.
  */
 import { fingerprintOf, membersOf, refuseMutation } from '../keys/mutations.ts';
-import { isThenable, rule } from '../model/checks.ts';
+import { rule } from '../model/checks.ts';
 import type { Entry } from '../model/entry.ts';
 import { KvError } from '../model/errors.ts';
 import { isSame } from '../model/plain-data.ts';
 import { tryParseJson, bytesOf, decodeBytes, encodeValue } from '../model/value.ts';
+import {
+  andThen,
+  type MaybePromise,
+  pathOf,
+  type SchemaResult,
+  type StandardSchema,
+  validateJson,
+} from './schema-validation.ts';
 import { findStripped, restoreStripped, type Stripped, strippedNames } from './stripped-members.ts';
-
-/** The Standard Schema interface. */
-export interface StandardSchema<Input = unknown, Output = Input> {
-  readonly '~standard': {
-    readonly version: 1;
-    readonly vendor: string;
-    readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>;
-    readonly types?: { readonly input: Input; readonly output: Output } | undefined;
-  };
-}
-
-type SchemaResult<Output> =
-  { readonly value: Output; readonly issues?: undefined } | { readonly issues: readonly Issue[] };
-
-export interface Issue {
-  readonly message: string;
-  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
-}
 
 type Types<Schema extends StandardSchema> = NonNullable<Schema['~standard']['types']>;
 export type InputOf<Schema extends StandardSchema> = Types<Schema>['input'];
@@ -37,10 +27,8 @@ export type OutputOf<Schema extends StandardSchema> = Types<Schema>['output'];
 /** A stored value as it was passed to the schema, and the validation result. */
 interface InputAndResult {
   readonly input: unknown;
-  readonly result: SchemaResult<unknown>;
+  readonly result: SchemaResult;
 }
-
-type MaybePromise<Value> = Value | Promise<Value>;
 
 export const checkSchema = rule(
   'a Standard Schema, such as a Zod or Valibot schema',
@@ -152,26 +140,14 @@ export class ValueSchema {
     });
   }
 
-  #validate(value: unknown): MaybePromise<SchemaResult<unknown>> {
-    return this.#schema['~standard'].validate(value);
+  #validate(value: unknown): MaybePromise<SchemaResult> {
+    return validateJson(this.#schema, value);
   }
-}
-
-/** Like `then`, but runs `step` synchronously if `value` is not a promise. */
-function andThen<Value, Result>(
-  value: MaybePromise<Value>,
-  step: (value: Value) => MaybePromise<Result>,
-): MaybePromise<Result> {
-  return isThenable(value) ? Promise.resolve(value).then(step) : step(value);
-}
-
-export function pathOf({ path = [] }: Issue): readonly string[] {
-  return path.map((part) => String(typeof part === 'object' ? part.key : part));
 }
 
 function outputOrThrow(
   key: string,
-  result: SchemaResult<unknown>,
+  result: SchemaResult,
   fault = 'does not fit its schema',
 ): unknown {
   if (result.issues === undefined) return result.value;

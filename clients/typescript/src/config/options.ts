@@ -1,5 +1,6 @@
 /** The arguments of `kv.config`. */
-import { checkSchema, type StandardSchema } from '../collections/value-schema.ts';
+import type { StandardSchema } from '../collections/schema-validation.ts';
+import { checkSchema } from '../collections/value-schema.ts';
 import { folderPrefix } from '../folders/folder-name.ts';
 import type { Layer } from '../folders/settings.ts';
 import {

@@ -1,5 +1,10 @@
 /** Turns the keys of a configuration into the frozen output of its schema, or into an error that names them. */
-import { type Issue, pathOf, type StandardSchema } from '../collections/value-schema.ts';
+import {
+  type Issue,
+  pathOf,
+  type StandardSchema,
+  validateJson,
+} from '../collections/schema-validation.ts';
 import { messageOf } from '../coordination/error-message.ts';
 import { requireSettings } from '../folders/settings.ts';
 import { invalid } from '../model/checks.ts';
@@ -62,7 +67,7 @@ async function outputOf(layers: Layers, schema: StandardSchema): Promise<unknown
     .toReversed();
   const asJson = new Set<Member>();
   for (;;) {
-    const result = await schema['~standard'].validate(merge(layers, asJson));
+    const result = await validateJson(schema, merge(layers, asJson));
     if (result.issues === undefined) return result.value;
     const untried = result.issues
       .flatMap((issue) => memberOf(issue, index) ?? [])

@@ -9,10 +9,11 @@
  */
 import { type UnfinishedWrites, unfinishedWrites } from '../calls/unfinished-writes.ts';
 import { awaitUserFunction } from '../calls/user-function.ts';
-import { needsString } from '../keys/text-counters.ts';
+import { needsText } from '../keys/misread-text.ts';
 import { checkFunction, checkOptions } from '../model/checks.ts';
 import { ConflictBackoff } from '../model/conflicts.ts';
 import { millisecondsOf } from '../model/duration.ts';
+import type { Entry } from '../model/entry.ts';
 import { KvError } from '../model/errors.ts';
 import {
   type CallOptions,
@@ -101,9 +102,9 @@ class TransactCall<Result> {
       const result = await this.#runWork(tx, snapshot);
       hasWorkReturned = true;
       tx.end();
-      const keys = tx.concatenatedKeys();
-      const again = keys.length === 0 ? undefined : await this.#runWithCounters(snapshot, keys);
-      return await this.#commit(again?.tx ?? tx, snapshot, again ? again.result : result);
+      const misread = tx.misreadEntries();
+      if (misread.size > 0) await this.#compareWithJson(tx, snapshot, misread);
+      return await this.#commit(tx, snapshot, result);
     } catch (thrown) {
       tx.end();
       if (snapshot.interruption) return { kind: 'interrupted', error: snapshot.interruption };
@@ -120,21 +121,22 @@ class TransactCall<Result> {
     );
   }
 
-  /** Reads `keys` as numbers. Returns undefined if the function was written for their texts. */
-  async #runWithCounters(
+  /** Runs the function with `misread` in place of the stored entries, and commits nothing of it. */
+  async #compareWithJson(
+    tx: BufferedTransaction,
     snapshot: Snapshot,
-    keys: readonly string[],
-  ): Promise<{ readonly tx: BufferedTransaction; readonly result: Result } | undefined> {
-    const tx = new BufferedTransaction(this.#host.kv, snapshot, keys);
+    misread: ReadonlyMap<string, Entry>,
+  ): Promise<void> {
+    const trial = new BufferedTransaction(this.#host.kv, snapshot, misread);
     try {
-      const result = await this.#runWork(tx, snapshot);
-      return tx.writesCounter() ? { tx, result } : undefined;
+      await this.#runWork(trial, snapshot);
     } catch (thrown) {
-      if (needsString(thrown)) return undefined;
+      if (needsText(thrown)) return;
       throw thrown;
     } finally {
-      tx.end();
+      trial.end();
     }
+    tx.refuseMisreadings(trial);
   }
 
   async #commit(

@@ -1,6 +1,6 @@
 /** One run of the function of `kv.transact`: its reads, its buffered writes and its commit. */
 import type { Compare, TransactionOperation } from '../gen/operations.ts';
-import { JSON_TYPE } from '../gen/value-kind.ts';
+import { kindOfType } from '../gen/value-kind.ts';
 import {
   checkNoOptions,
   type ContentOptions,
@@ -8,10 +8,11 @@ import {
   holdingComparison,
   putOperation,
 } from '../keys/atomic.ts';
-import { asCounter, mayBeConcatenated } from '../keys/text-counters.ts';
+import { asJsonIfMisread, refuseMisreading } from '../keys/misread-text.ts';
 import { checkName, describeValue, invalid } from '../model/checks.ts';
 import { Entry } from '../model/entry.ts';
 import { KvError } from '../model/errors.ts';
+import { distinctiveNumbersIn, keepDigits, type StoredNumber } from '../model/json-digits.ts';
 import type { CallOptions } from '../model/options.ts';
 import type { HostClient } from './host.ts';
 import type { Footprint } from './key-turns.ts';
@@ -58,14 +59,16 @@ export class BufferedTransaction implements Transaction {
   readonly #writes = new Map<string, TransactionOperation>();
   readonly #fences: Compare[] = [];
   readonly #jobs: TransactionJobs;
-  /** The keys whose integer text is read as a number: see `text-counters.ts`. */
-  readonly #counters: readonly string[];
+  /** The entries that this run reads as JSON, only to compare: see `misread-text.ts`. */
+  readonly #asJson: ReadonlyMap<string, Entry> | undefined;
   /** The entries that `get` has read from the snapshot. */
   readonly #entries = new Map<string, Entry>();
+  /** The numbers of those entries that keep their digits in any key. */
+  #numbers: readonly StoredNumber[] = [];
   #hasEnded = false;
 
-  constructor(kv: HostClient, snapshot: Snapshot, counters: readonly string[] = []) {
-    this.#counters = counters;
+  constructor(kv: HostClient, snapshot: Snapshot, asJson?: ReadonlyMap<string, Entry>) {
+    this.#asJson = asJson;
     this.#kv = kv;
     this.#snapshot = snapshot;
     this.#jobs = new TransactionJobs(snapshot, this.#writes);
@@ -82,7 +85,7 @@ export class BufferedTransaction implements Transaction {
 
   put(key: string, value: unknown, options?: ContentOptions): void {
     this.#checkOpen();
-    const put = putOperation(key, value, options);
+    const put = this.#withKeptDigits(putOperation(key, value, options));
     const earlier = this.#writes.get(key);
     if (put.keep_ttl !== true || earlier === undefined) return this.write(put);
     // The store never sees the earlier write, whose expiry is the one to keep.
@@ -130,17 +133,22 @@ export class BufferedTransaction implements Transaction {
     this.#hasEnded = true;
   }
 
-  /** The keys that may be counters, which the function has added to as if they were numbers. */
-  concatenatedKeys(): string[] {
-    return [...this.#writes.values()].flatMap(({ key, content_type: type, value }) => {
-      const entry = this.#entries.get(key);
-      return entry && type === 'text/plain' && mayBeConcatenated(entry, value) ? key : [];
-    });
+  /** Returns, as JSON, the texts that the function may have taken for that. */
+  misreadEntries(): ReadonlyMap<string, Entry> {
+    const misread = new Map<string, Entry>();
+    for (const [key, entry] of this.#entries) {
+      const asJson = entry.kind !== 'json' && asJsonIfMisread(entry, this.#writtenValue(key));
+      if (asJson) misread.set(key, asJson);
+    }
+    return misread;
   }
 
-  /** Whether one of the keys that were read as numbers is written as JSON. */
-  writesCounter(): boolean {
-    return this.#counters.some((key) => this.#writes.get(key)?.content_type === JSON_TYPE);
+  /** `trial` is the run that has read `misreadEntries`. */
+  refuseMisreadings(trial: BufferedTransaction): void {
+    for (const key of trial.#asJson?.keys() ?? []) {
+      const entry = this.#entries.get(key) as Entry;
+      refuseMisreading(entry, this.#writtenValue(key), trial.#writtenValue(key));
+    }
   }
 
   /** Waits for all reads. Returns undefined if there is nothing to commit. */
@@ -180,8 +188,26 @@ export class BufferedTransaction implements Transaction {
   async #read(key: string): Promise<Entry | undefined> {
     const entry = await this.#snapshot.get(key);
     if (entry === undefined) return undefined;
+    const numbers =
+      entry.hasValue && !this.#entries.has(key) ? distinctiveNumbersIn(entry.text()) : [];
+    if (numbers.length > 0) this.#numbers = [...this.#numbers, ...numbers];
     this.#entries.set(key, entry);
-    return this.#counters.includes(key) ? asCounter(entry) : entry;
+    return this.#asJson?.get(key) ?? entry;
+  }
+
+  #withKeptDigits(put: TransactionOperation): TransactionOperation {
+    const { key, value = '', encoding, content_type: type = '' } = put;
+    if (encoding === 'base64' || kindOfType(type) !== 'json') return put;
+    const entry = this.#entries.get(key);
+    return { ...put, value: keepDigits(value, entry?.hasValue ? entry.text() : '', this.#numbers) };
+  }
+
+  /** Returns undefined unless the key is put. */
+  #writtenValue(key: string): unknown {
+    const write = this.#writes.get(key);
+    return write?.type === 'put' && write.encoding !== 'base64'
+      ? new Entry(write).value
+      : undefined;
   }
 
   #layoutOf<Data>(queue: QueueRef<Data>, method: string): Layout {

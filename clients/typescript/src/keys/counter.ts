@@ -2,7 +2,6 @@
 import { checkFunction, checkInteger, checkName, describeValue, invalid } from '../model/checks.ts';
 import type { Entry } from '../model/entry.ts';
 import type { IncrementOptions, MessageOptions, ReadOptions } from '../model/options.ts';
-import { isIntegerText } from './text-counters.ts';
 
 /** The part of the client that a counter needs. */
 interface CounterClient {
@@ -47,6 +46,13 @@ export class Counter {
     await this.#kv.update(this.key, write, options);
     return next;
   }
+}
+
+/** Whether the store can add to this text. */
+export function isIntegerText(value: unknown): value is string {
+  return (
+    typeof value === 'string' && /^-?\d{1,16}$/.test(value) && Number.isSafeInteger(Number(value))
+  );
 }
 
 /** Parses the value by the same rules as the store's `increment`. */

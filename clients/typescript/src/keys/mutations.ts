@@ -24,6 +24,27 @@ export function refuseMutation(
   );
 }
 
+/**
+ * Catches `(list = []) => list.push(item)` for a missing key, which would write 1. Only its source
+ * tells it from `(count = 0) => count + 1`, because the default never leaves the function.
+ */
+export function refuseScalarForDefault(
+  change: (...values: never[]) => unknown,
+  result: unknown,
+): void {
+  if (result === undefined || isObject(result) || !hasContainerDefault(String(change))) return;
+  throw invalid(
+    `the function of update takes a list or an object, but has returned ${describeValue(result)}: return the new value`,
+  );
+}
+
+/** Whether the first parameter gets the default `[…]` or `{…}`, by `=`, `??` or `||`. */
+function hasContainerDefault(source: string): boolean {
+  const [, parameter] = /^(?:async\b)?\s*(?:function\b[^(]*)?\(?\s*([\w$]+)/.exec(source) ?? [];
+  const defaults = source.matchAll(/(?<![\w$.])([\w$]+)\s*(?:=|\?\?=?|\|\|=?)\s*[[{]/g);
+  return [...defaults].some(([, name]) => name === parameter);
+}
+
 /** The items or member values of an argument, to be taken before the function changes it. */
 export function membersOf(value: unknown): readonly unknown[] {
   return isObject(value) && !isBytes(value) ? Object.values(value as object) : [];

@@ -1,20 +1,23 @@
 /** `kv.update`: a read and a conditional write, which are repeated until no other write comes between them. */
 import type { CallContext } from '../calls/call-context.ts';
 import { buildGetItem, buildPutItem, type StringForm } from '../calls/single-keys.ts';
+import { kindOfType } from '../gen/value-kind.ts';
 import { checkFunction, givenOptions } from '../model/checks.ts';
 import { ConflictBackoff, isLostRace } from '../model/conflicts.ts';
 import type { Entry } from '../model/entry.ts';
+import { keepDigits, mayHaveRespelledNumber } from '../model/json-digits.ts';
 import {
   callOptionsOf,
   type PutOptions,
   UPDATE_RULES,
   type WriteConditions,
 } from '../model/options.ts';
-import { isBytes, roundTripsAs, tryParseJson } from '../model/value.ts';
+import { bytesOf, encodeValue, isBytes, roundTripsAs, tryParseJson } from '../model/value.ts';
 import type { Written } from '../model/written.ts';
 import { sleep } from '../runtime/timer.ts';
-import { fingerprintOf, membersOf, refuseMutation } from './mutations.ts';
-import { asCounter, isIntegerText, mayBeConcatenated, needsString } from './text-counters.ts';
+import { isIntegerText } from './counter.ts';
+import { asJsonIfMisread, needsText, refuseMisreading } from './misread-text.ts';
+import { fingerprintOf, membersOf, refuseMutation, refuseScalarForDefault } from './mutations.ts';
 
 /** The result of the function of an `update`: the new value, or nothing to leave the key unchanged. */
 export type Updated<Value> = Value | void | PromiseLike<Value | void>;
@@ -66,10 +69,11 @@ function readAndWrite<Value>(
       const entry = found && (await context.withLargeValue(found, read.options));
       // `holdDuring` gives up the position if `change` takes too long. Otherwise a `change` that
       // awaits another call on this key would deadlock.
-      const changing = entry ? changedValue(entry, change) : change(undefined, undefined);
+      const changing = entry ? changedValue(entry, change) : firstValue(change);
       const value = await queuePosition.holdDuring(changing);
       if (value === undefined) return undefined;
-      const item = buildPutItem(target, value, replacementOptions(entry, value, given), strings);
+      const put = withKeptDigits(entry, value, replacementOptions(entry, value, given));
+      const item = buildPutItem(target, ...put, strings);
       try {
         return (await queuePosition.runStep(() => pipeline.write(item, credentials))) as Written;
       } catch (thrown) {
@@ -93,15 +97,40 @@ async function changedValue<Value>(entry: Entry<Value>, change: Change<Value>): 
     () => fingerprintOf(bytesBefore ?? tryParseJson(entry.text())),
     members,
   );
-  if (!mayBeConcatenated(entry, result)) return result;
-  const counter = asCounter(entry) as Entry<Value>;
+  const asJson = asJsonIfMisread(entry, result) as Entry<Value> | undefined;
+  if (asJson === undefined) return result;
+  let resultForJson: unknown;
   try {
-    const sum = await change(counter.value, counter);
-    return typeof sum === 'number' ? sum : result;
+    resultForJson = await change(asJson.value, asJson);
   } catch (thrown) {
-    if (needsString(thrown)) return result;
-    throw thrown;
+    if (!needsText(thrown)) throw thrown;
   }
+  refuseMisreading(entry, result, resultForJson);
+  return result;
+}
+
+/** Returns the value for a key that does not exist. */
+export async function firstValue(
+  change: (value: undefined, entry: undefined) => unknown,
+): Promise<unknown> {
+  const result = await change(undefined, undefined);
+  refuseScalarForDefault(change, result);
+  return result;
+}
+
+/** Returns the arguments of the put, with the digits of the numbers that `value` has not changed. */
+function withKeptDigits(
+  entry: Entry | undefined,
+  value: unknown,
+  options: PutOptions,
+): readonly [unknown, PutOptions] {
+  const stored = isBytes(value) ? '' : (entry?.text() ?? '');
+  if (!mayHaveRespelledNumber(stored)) return [value, options];
+  const { text = '', contentType } = encodeValue(value, options.contentType);
+  if (kindOfType(contentType) !== 'json') return [value, options];
+  const exact = keepDigits(text, stored);
+  if (exact === text) return [value, options];
+  return [bytesOf({ text: exact, contentType }), { ...options, contentType }];
 }
 
 /**

@@ -122,7 +122,7 @@ function mayHaveBigInt(text: string): boolean {
   return false;
 }
 
-function isBigInt(token: string): boolean {
+export function isBigInt(token: string): boolean {
   return /^-?\d{16,}$/.test(token) && String(Number(token)) !== token;
 }
 
@@ -159,7 +159,7 @@ function parseManually(text: string): unknown {
   return items[0];
 }
 
-function stringEnd(text: string, start: number): number {
+export function stringEnd(text: string, start: number): number {
   let at = start + 1;
   while (text[at] !== '"') at += text[at] === '\\' ? 2 : 1;
   return at + 1;

@@ -3,7 +3,7 @@
  * are `Uint8Array`, times are milliseconds since 1970, and 64-bit integers are numbers up to
  * 2^53-1.
  */
-import { parseTime } from '@kvstore/std';
+import { normalizeTimestamp, readDateTime } from '@kvstore/std';
 import { GraphQLError, GraphQLScalarType, Kind, print, type ValueNode } from 'graphql';
 import { JsonScalar } from './json-scalar.ts';
 
@@ -46,8 +46,9 @@ const DateTime = new GraphQLScalarType<number | string, string>({
   description: 'A time in UTC with milliseconds, as ISO 8601 text.',
   serialize: (value) => new Date(value as number).toISOString(),
   parseValue: (value) => {
-    if (typeof value === 'string' && parseTime(value) !== undefined) return value;
-    throw new GraphQLError('A DateTime is ISO 8601 text with a time zone.');
+    if (typeof value === 'string' && readDateTime(normalizeTimestamp(value)).kind === 'time')
+      return value;
+    throw new GraphQLError('A DateTime is ISO 8601 text.');
   },
 });
 

@@ -144,6 +144,7 @@ export const seriesDelete: OperationCases = {
       { series: name, samples: [sample(0, 1), sample(1, 2), sample(2, 3)] },
       { ask: { name, from: `${T + 1}`, to: `${T + 2}` }, reply: { deleted: 1, revision: 2 } },
       { ask: { name, to: '2026-01-02T00:00Z' }, reply: { revision: 2 } },
+      { ask: { name, to: `${T / 1_000}` }, reply: { revision: 2 } },
       { ask: { name, from: '0' }, reply: { deleted: 2, revision: 3 } },
     ],
     'a range that is missing, empty or a short number is refused': [
