@@ -1,6 +1,6 @@
 /** Raises the feature level of a whole cluster, with real members and with gateways that start meanwhile. */
 import type { Delivery } from '@kvstore/bus';
-import type { ClusterClient } from '@kvstore/cluster-client';
+import { type ClusterClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { FEATURE_LEVEL, Subjects } from '@kvstore/contract';
 import { LEVEL_FLOOR } from '@kvstore/state-machine';
 import type { NodeId } from '@kvstore/std';
