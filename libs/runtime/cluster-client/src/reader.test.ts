@@ -1,6 +1,6 @@
 /**
  * The reader against a leader that grants every round and storages of which some are silent. They
- * are of the previous release, and know no term queries. `read-index` has the tests of those.
+ * are below the floor, and know no term queries. `read-index` has the tests of those.
  */
 import { MemoryBus } from '@kvstore/bus';
 import {
@@ -48,6 +48,8 @@ const get = (key: string, kind: 'linearizable' | 'lease' = 'linearizable'): GetR
   atRevision: undefined,
   consistency: { kind },
   minRevision: undefined,
+  // Only such reads are served below the floor.
+  isForRules: true,
 });
 
 /** A leader, and storages in which there is no key. */
@@ -163,7 +165,7 @@ describe('a reader', () => {
       lease: () => leased,
       onFatal: (error) => failures.push(error),
     });
-    client.learnLevel(LEVEL_FLOOR);
+    client.learnLevel(LEVEL_FLOOR - 1);
     client.start();
     await eventually('every storage is heard', async () => {
       const { kind } = await client.get(get('first'), 1_000);
