@@ -143,6 +143,18 @@ export function testKeys(session: Session): void {
     expect(kvstore('ls --count').out).toBe('0\n');
   });
 
+  test('del refuses a prefix that reaches into a folder and beyond it, and deletes nothing', () => {
+    expect(kvstore('put old/a 1 app/a 1 app2/a 1 apple 1').code).toBe(0);
+    const refused = kvstore('del --prefix old/ app');
+    expect(refused).toMatchObject({
+      code: 2,
+      notices: expect.stringMatching(/app\/.*apple.*--literal/s) as string,
+    });
+    expect(kvstore('ls --count').out).toBe('4\n');
+    expect(kvstore('del --prefix old app --literal').code).toBe(0);
+    expect(kvstore('ls --count').out).toBe('0\n');
+  });
+
   test('a key with a line break is one key with -0, and an error without', async () => {
     await kv.put('tmp/x\nprod', '');
     expect(kvstore('ls tmp/ -0')).toMatchObject({ out: 'tmp/x\nprod\0', notices: '' });
