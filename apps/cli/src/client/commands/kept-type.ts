@@ -32,7 +32,8 @@ export async function withKeptType(kv: KvClient, key: string, value: Value): Pro
   if (kind === 'json') return { value: jsonFor(present, value), type };
   // Nothing shows that new bytes are an image of the same format, or text in the same encoding.
   const holdsText =
-    (present.hasValue && present.kind === 'text') || /^text\/|[/+-](yaml|xml|toml)\b/i.test(type);
+    (present.hasValue && present.kind === 'text' && /^application\//i.test(type)) ||
+    /^text\/|[/+-](yaml|xml|toml)\b/i.test(type);
   const isText = holdsText && foreignCharsetOf(type) === undefined && textOf(value) !== undefined;
   if (kind === 'bytes' || isText) return { value, type };
   throw new UsageError(
