@@ -35,6 +35,7 @@ import {
   clockAt,
   type Recording,
   recording,
+  RELEASED_LEVELS,
   releasesWith,
   STORES,
   storeSettings,
@@ -179,7 +180,9 @@ describe.each(STORES)('$release, $kind', (store) => {
       );
       const { idBase } = SystemState.load(segments);
       await segments.close();
-      expect(new Set(stored)).toEqual(new Set(definitions.kinds));
+      // A store has that kind only while a restore is unfinished.
+      const lasting = definitions.kinds.filter((kind) => kind !== 'region-restore');
+      expect(new Set(stored)).toEqual(new Set(lasting));
       expect(idBase > ADVANCED_REVISION).toBe(later !== undefined);
     });
   }
@@ -290,9 +293,11 @@ test.each(releasesWith('restored'))(
     const env = { ...clockAt(timeMs), KVSTORE_BACKUP_TYPE: 'none' };
     const { rest } = await NodeProcess.start({ dataDir: directory.path, env });
     expect(await readRestoredStore(rest)).toMatchObject(answers);
-    // A key that has replaced a live one is one version ahead.
+    // A key that has replaced a live one is one version ahead. From 0.7.0 on, the recorder first
+    // overwrites that key, because a restore skips equal ones.
+    const version = RELEASED_LEVELS[release] > RELEASED_LEVELS.b06a07b4 ? 5 : 4;
     expect(answers['keys']?.body).toMatchObject({
-      entries: [{ version: 3 }, { version: 4 }, { version: 4 }],
+      entries: [{ version: 3 }, { version }, { version }],
     });
   },
 );
