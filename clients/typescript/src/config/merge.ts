@@ -1,5 +1,5 @@
 /** Builds one object from the keys of a configuration. Below its prefix, the key `db/host` is the member `db.host`. */
-import { type Layer, settingsOf } from '../folders/settings.ts';
+import { type Layer, settingsOf } from '../model/folder.ts';
 import { invalid } from '../model/checks.ts';
 import { Entry } from '../model/entry.ts';
 import { isRecord } from '../model/plain-data.ts';

@@ -1,8 +1,6 @@
 /** The arguments of `kv.config`. */
 import type { StandardSchema } from '../collections/schema-validation.ts';
 import { checkSchema } from '../collections/value-schema.ts';
-import { folderPrefix } from '../folders/folder-name.ts';
-import type { Layer } from '../folders/settings.ts';
 import {
   checkBoolean,
   checkFunction,
@@ -12,6 +10,7 @@ import {
   type Rules,
 } from '../model/checks.ts';
 import { checkTimeout, type Duration } from '../model/duration.ts';
+import { folderPrefix, type Layer } from '../model/folder.ts';
 import { checkSignal } from '../model/options.ts';
 
 export interface ConfigOptions<Value = unknown> {

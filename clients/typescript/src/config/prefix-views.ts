@@ -10,7 +10,7 @@
  * them, and would hold those too.
  */
 import type { CallContext } from '../calls/call-context.ts';
-import type { Layer } from '../folders/settings.ts';
+import type { Layer } from '../model/folder.ts';
 import { LOADING, type ViewSnapshot } from '../live/view/source.ts';
 import type { View } from '../live/view/view.ts';
 import type { Entry } from '../model/entry.ts';

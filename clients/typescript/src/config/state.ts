@@ -1,5 +1,5 @@
 /** The keys of a configuration, as the store has them. */
-import type { Layer } from '../folders/settings.ts';
+import type { Layer } from '../model/folder.ts';
 import type { Entry } from '../model/entry.ts';
 
 /** All layers show the store at `revision`. */

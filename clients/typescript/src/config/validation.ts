@@ -6,7 +6,7 @@ import {
   validateJson,
 } from '../collections/schema-validation.ts';
 import { messageOf } from '../coordination/error-message.ts';
-import { requireSettings } from '../folders/settings.ts';
+import { requireSettings } from '../model/folder.ts';
 import { invalid } from '../model/checks.ts';
 import { KvError } from '../model/errors.ts';
 import { isRecord } from '../model/plain-data.ts';

@@ -6,13 +6,9 @@
 import type { KvClient } from '../kv-client.ts';
 import { invalid } from '../model/checks.ts';
 import { KvError } from '../model/errors.ts';
+import { folderPrefix } from '../model/folder.ts';
 
 const SEPARATORS = ['/', ':'];
-
-/** Reads `app` as `app/`. Any other ending, as in `app/`, `app:` or `app-`, is kept. */
-export function folderPrefix(name: string): string {
-  return /[\p{L}\p{M}\p{N}]$/u.test(name) ? `${name}/` : name;
-}
 
 /** Refuses a user's new key prefix that would also open the neighbours of its folder. */
 export function checkGrantedPrefix(prefix: string): void {

@@ -2,14 +2,10 @@
  * Changes a whole folder in one revision: plan the difference, show it, and commit it. The command
  * line and the console share this. It is not part of the published client.
  */
+export { folderPrefix, type Layer, requireSettings, settingsOf } from '../model/folder.ts';
 export { commitPlan } from './commit.ts';
 export { type Content, loadContent } from './content.ts';
-export {
-  checkDeletedPrefix,
-  checkGrantedPrefix,
-  checkReplacedPrefix,
-  folderPrefix,
-} from './folder-name.ts';
+export { checkDeletedPrefix, checkGrantedPrefix, checkReplacedPrefix } from './folder-name.ts';
 export {
   type FolderChange,
   type FolderPlan,
@@ -20,4 +16,3 @@ export {
 } from './plan.ts';
 export { planCopy, planRevert } from './sources.ts';
 export { StoreClock } from './store-clock.ts';
-export { type Layer, requireSettings, settingsOf } from './settings.ts';

@@ -1,11 +1,16 @@
-/** Which keys of a folder are settings, for `kv.config` and `kvstore env`. */
-import { invalid } from '../model/checks.ts';
-import type { Entry } from '../model/entry.ts';
+/** Which prefix the name of a folder means, and which of its keys are settings. */
+import { invalid } from './checks.ts';
+import type { Entry } from './entry.ts';
 
 export interface Layer {
   readonly prefix: string;
   /** In key order. */
   readonly entries: readonly Entry[];
+}
+
+/** Reads `app` as `app/`. Any other ending, as in `app/`, `app:` or `app-`, is kept. */
+export function folderPrefix(name: string): string {
+  return /[\p{L}\p{M}\p{N}]$/u.test(name) ? `${name}/` : name;
 }
 
 /** Leaves out the prefix itself and keys that end with a slash, which stand for folders. */
