@@ -213,7 +213,7 @@ function isRetryable(result: unknown): result is KvError {
 }
 
 function sharedSettingsOf({ scope, options: { timeout, retry } }: BatchItem): string {
-  return `${scope} ${timeout} ${retry}`;
+  return `${scope} ${String(timeout)} ${retry}`;
 }
 
 /** `Map.groupBy` is not available in Node.js 20. */

@@ -20,7 +20,7 @@ export async function awaitUserFunction<Result>(
   Promise.resolve(pending).then(resolve, reject);
   const abort = (): void => reject(signal?.reason);
   const giveUp = (): void => {
-    const message = `nothing was changed: the function has not returned within the timeout, ${timeout}. Give the call a longer timeout, or none`;
+    const message = `nothing was changed: the function has not returned within the timeout, ${String(timeout)}. Give the call a longer timeout, or none`;
     const error = new KvError('DEADLINE_EXCEEDED', message, { retryable: true });
     Promise.resolve(pendingReads?.()).then(() => reject(error), reject);
   };

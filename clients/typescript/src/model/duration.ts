@@ -8,7 +8,7 @@ export type Duration =
   | number
   | `${number}${Unit}`
   | `${number}${Unit}${string}${Unit}`
-  | { readonly [Symbol.toStringTag]: 'Temporal.Duration' };
+  | { readonly [Symbol.toStringTag]: 'Temporal.Duration'; toString(): string };
 
 const DAY_MS = 86_400_000;
 /** Timers fire at once above 2^31 ms. */

@@ -112,7 +112,7 @@ export class Lease implements AsyncDisposable {
     const ttl_seconds = wholeSeconds(ttl);
     const ttlMs = ttl_seconds * 1_000;
     if (marginMs > ttlMs / 2) {
-      const message = `the margin, ${margin}, must be at most half of the time to live, ${ttl}`;
+      const message = `the margin, ${String(margin)}, must be at most half of the time to live, ${String(ttl)}`;
       throw new KvError('INVALID_ARGUMENT', message);
     }
     const client = keepAlive === 'connection' ? connect?.() : undefined;

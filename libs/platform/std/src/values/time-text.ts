@@ -83,9 +83,11 @@ export function readDateTime(
   if (minute === undefined && meridiem === undefined) return { kind: 'no-colon' };
   const day = isoDayOf(date.groups ?? {}, dateOrder);
   if (day === undefined) return { kind: 'unknown-order' };
+  // oxlint-disable-next-line no-restricted-globals -- a calendar: the clock is not read
   if (new Date(`${day}T00:00Z`).getUTCDate() !== Number(day.slice(-2)))
     return { kind: 'no-such-day', part: day };
   const clock = `${padded(to24Hour(Number(hour), meridiem))}:${minute ?? '00'}:${second}`;
+  // oxlint-disable-next-line no-restricted-globals -- as above
   const localMs = Date.parse(`${day}T${clock}Z`) + millisecondsOf(fraction);
   if (Number.isNaN(localMs)) return { kind: 'no-such-time' };
   if (offset !== '' && !OFFSET.test(offset)) return { kind: 'no-such-offset', part: offset };
