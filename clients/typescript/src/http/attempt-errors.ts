@@ -20,10 +20,11 @@ export function isFailure({ status }: Answer): boolean {
 
 /**
  * Throws unless a success is the store's, and not the page of a login proxy or of another server.
- * The frequent answers have the header, so their bodies are not parsed twice.
+ * The body is looked at only without a header of the store, which a proxy may have removed.
  */
 export function checkProof({ status, headers, text }: Answer, proof = ''): void {
-  if (proof === '' || status >= 300 || headers.get('kv-revision') !== null) return;
+  const hasHeader = (headers.get('kv-revision') ?? headers.get('kv-release')) !== null;
+  if (proof === '' || status >= 300 || hasHeader) return;
   const member = (JSON.parse(text) as Readonly<Record<string, unknown>>)[proof];
   if (proof === 'revision' ? typeof member !== 'number' : member === undefined)
     throw new TypeError(`the answer has no ${proof}`);

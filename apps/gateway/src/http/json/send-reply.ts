@@ -11,7 +11,8 @@ import {
   type Route,
   type ValueForm,
 } from '@kvstore/api';
-import { REQUEST_ID_HEADER } from '@kvstore/nest-kit';
+import { RELEASE_HEADER, REQUEST_ID_HEADER } from '@kvstore/nest-kit';
+import { version } from '@kvstore/process';
 import { ListPage, type OperationContext, TransactionAnswer } from '@kvstore/service';
 import type { KeyExchange } from '../keys/key-exchange.ts';
 import { sendJson } from '../send-answer.ts';
@@ -63,14 +64,15 @@ function piecesOfReply(
 
 /**
  * Returns the header lines for a reply that has a revision: `kv-revision`, and for a single key
- * also `etag`. The ETag is the key's `mod_revision`, or else the reply's `revision`.
+ * also `etag`. The ETag is the key's `mod_revision`, or else the reply's `revision`. Any other reply
+ * names the release, so that a client can tell each answer of the store from a page of a proxy.
  */
 function revisionLines(reply: object, { path }: Route): string {
   const { revision, mod_revision: modRevision = revision } = reply as {
     readonly revision?: unknown;
     readonly mod_revision?: unknown;
   };
-  if (typeof revision !== 'number') return '';
+  if (typeof revision !== 'number') return `${RELEASE_HEADER}: ${version}\r\n`;
   const isSingleKey = KEY_PATHS.has(path) && typeof modRevision === 'number';
   return `${isSingleKey ? `etag: "${modRevision}"\r\n` : ''}kv-revision: ${revision}\r\n`;
 }
