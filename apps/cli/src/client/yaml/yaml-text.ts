@@ -25,6 +25,8 @@ const MISPLACED_NO_BREAK_SPACE = /^ *(?:- )*(?:-|[\w.-]+:)?\u00a0/m;
 const NO_BREAK_SPACE =
   'this line has a no-break space (U+00A0) where YAML needs a space: replace it, or put the text in quotes';
 
+const SWALLOWED_VALUE = /[ \t]*:[ \t]+[#&]\S/y;
+
 export type Refusal = (place: string, cause: string) => Error;
 
 export class YamlText {
@@ -70,6 +72,17 @@ export class YamlText {
     if (type !== 'PLAIN' || !MISPLACED_NO_BREAK_SPACE.test(source)) return;
     if (name === undefined || this.lineAt(name.range[0]) !== this.lineAt(offset))
       this.refuse(offset, NO_BREAK_SPACE);
+  }
+
+  /** A member is also empty if YAML takes a value, or a part of one, for a name, an anchor or a comment. */
+  requireMeantAsEmpty({ range: [start, end] }: Scalar.Parsed, value: unknown): void {
+    if (value === null) {
+      const remedy = 'write name: value with a space, and put a value that has a comma in quotes';
+      this.refuse(start, `a name here has no value: ${remedy}`);
+    }
+    SWALLOWED_VALUE.lastIndex = end;
+    if (SWALLOWED_VALUE.test(this.#text))
+      this.refuse(start, 'a value that begins with # or & is not read as one: put it in quotes');
   }
 
   lineAt(offset: number): number {

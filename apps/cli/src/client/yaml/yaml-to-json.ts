@@ -153,9 +153,13 @@ class Conversion {
       const line = this.#line;
       const label = `${this.#lineBreaksUpTo(range[0])}${JSON.stringify(name)}:`;
       const { json, isEmpty } = this.node(value, key as Scalar.Parsed);
+      if (!isEmpty) {
+        members.set(name, label + json);
+        continue;
+      }
+      if (!isMap(value)) this.#yaml.requireMeantAsEmpty(key as Scalar.Parsed, value);
       // The lines of a member that is left out go to whatever follows.
-      if (isEmpty) this.#line = line;
-      else members.set(name, label + json);
+      this.#line = line;
     }
     for (const mapping of merged) {
       for (const [name, json] of mapping) if (!members.has(name)) members.set(name, oneLine(json));
