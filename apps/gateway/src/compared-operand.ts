@@ -5,8 +5,8 @@
 import { refuse } from '@kvstore/contract';
 
 const JSON_NUMBER = /^-?\d/;
-/** A number as text, or as a JSON string. */
-const DIGITS = /^"?-?\d+(\.\d+)?"?$/;
+/** A number as text or as a JSON string, or what a missing number is written as. */
+const MEANT_AS_NUMBER = /^"?(-?\d+(\.\d+)?|null|undefined|NaN|-?Infinity|)"?$/;
 
 export function isJsonNumber(jsonText: string): boolean {
   return JSON_NUMBER.test(jsonText);
@@ -17,8 +17,8 @@ export function isJsonNumber(jsonText: string): boolean {
  * the protocol asks for that order. Throws `FailureException`.
  */
 export function refuseOrderByDigits(text: string, index: number, asBytes: string): void {
-  if (!DIGITS.test(text)) return;
+  if (!MEANT_AS_NUMBER.test(text)) return;
   refuse(
-    `compare[${index}] orders by a text of digits, in which "9" is greater than "50". To compare numbers, give it as decimal, or as a number in json. To order byte by byte, give it as ${asBytes}.`,
+    `compare[${index}] orders by the text ${JSON.stringify(text.slice(0, 64))}, and as text "9" is greater than "50". To compare numbers, give it as decimal, or as a number in json. To order byte by byte, give it as ${asBytes}.`,
   );
 }

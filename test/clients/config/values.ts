@@ -158,6 +158,7 @@ export function testValues({ connect }: Clients): void {
     ['a/', { schema: {} }, 'must be a Standard Schema'],
     ['a/', null, 'options must be an object'],
     [[], {}, 'at least one prefix'],
+    [['a/', ''], {}, 'would add every key'],
     [['a/', undefined], {}, 'a prefix must be a string'],
     [undefined, {}, 'a prefix must be a string'],
   ])('the arguments %p and %p are refused', async (prefixes, options, text) => {

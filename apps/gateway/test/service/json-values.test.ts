@@ -171,7 +171,11 @@ describe('9 is compared with 50', () => {
   test('byte by byte, only if the operand is given as bytes', async () => {
     expect(await inGraphql('value: "NTA="')).toContain('"succeeded":true');
     expect(await inRest('"value":"NTA=","encoding":"base64"')).toContain('"succeeded":true');
-    const refusals = [inGraphql('text: "50"'), inGraphql('json: "50"'), inRest('"value":"50"')];
+    const refusals = [
+      inGraphql('text: "50"'),
+      inGraphql('json: "50"'),
+      ...['"value":"50"', '"value":""', '"json":null'].map(inRest),
+    ];
     for (const refusal of await Promise.all(refusals)) expect(refusal).toMatch(/decimal.*base64/);
   });
 

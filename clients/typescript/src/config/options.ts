@@ -50,5 +50,9 @@ export function prefixesOf(given: string | readonly string[]): readonly string[]
   const prefixes = Array.isArray(given) ? Array.from<string>(given) : [given as string];
   if (prefixes.length === 0) throw invalid('a configuration needs at least one prefix');
   for (const prefix of prefixes) checkText(prefix, 'a prefix');
+  if (prefixes.length > 1 && prefixes.includes(''))
+    throw invalid(
+      'one of the prefixes is empty, and would add every key: name it, or leave it out',
+    );
   return prefixes.map(folderPrefix);
 }

@@ -94,8 +94,9 @@ export async function runProgram(
     if (!hasReachedProgram) child?.kill(signal);
     if (wasSentToGroup && SUSPENDING.includes(signal)) suspendThisProcess(signal, listener);
   };
-  const listener = (signal: NodeJS.Signals): void =>
-    void (forwarding = forward(signal).catch(crash));
+  const listener = (signal: NodeJS.Signals): void => {
+    forwarding = forward(signal).catch(crash);
+  };
   let termination: Promise<void> | undefined;
   // Starts terminating the program and its descendants, at most once. Does nothing without a
   // `guard`.

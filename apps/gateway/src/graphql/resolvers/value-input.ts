@@ -38,8 +38,9 @@ export function withOperand(input: CompareInput, index: number): CompareInput {
   const { json, text, op, decimal } = input;
   const value = valueOf(input);
   if (json && isJsonNumber(json.jsonText) && !decimal) return { ...input, decimal: json.jsonText };
-  if (op === 'LESS' || op === 'GREATER')
-    refuseOrderByDigits(json?.jsonText ?? text ?? '', index, 'value, in base64');
+  const givenText = json?.jsonText ?? text;
+  if ((op === 'LESS' || op === 'GREATER') && typeof givenText === 'string')
+    refuseOrderByDigits(givenText, index, 'value, in base64');
   return { ...input, value: value ?? null };
 }
 

@@ -21,8 +21,8 @@ const written = fc
     return { millionths, text };
   });
 
-test('numbers compare as their exact values do, however they are written', () => {
-  fc.assert(
+test('numbers compare as their exact values do, however they are written', async () => {
+  await fc.assert(
     fc.property(written, written, (a, b) => {
       const order = compareDecimals(parse(a.text) as Decimal, parse(b.text) as Decimal);
       expect(Math.sign(order)).toBe(Math.sign(Number(a.millionths - b.millionths)));
