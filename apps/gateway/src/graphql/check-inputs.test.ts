@@ -123,6 +123,7 @@ test.each(Object.values(mutations))('no blank member widens $name', async ({ nam
       for (const value of [undefined, null])
         expect(await refusalFor('$v', type, value)).toContain(`.${member.name} is unset`);
     }
+    if (/BOUND/.test(mark)) expect(await refusalFor('null')).toContain(`.${member.name} is null`);
     if (mark !== 'GUARD_MAY_BE_EMPTY' && type in EMPTY_LITERALS)
       expect(await refusalFor(EMPTY_LITERALS[type]!)).toContain(`.${member.name} is empty`);
     if (mark === 'EXPIRY') expect(await refusalFor('0')).toContain(`.${member.name} is 0`);
@@ -137,6 +138,8 @@ test.each([
   'transaction(input: {operations: {type: ADD, key: "n", by: null}})',
   'transaction(input: {compare: {key: "a", target: VERSION, number: null}})',
   'deleteRange(input: {prefix: null, start: null, end: "logs/2027"})',
+  'seriesDelete(input: {name: "s", from: "0", to: null})',
+  'seriesDelete(input: {name: "s", from: "0", namespace: null})',
   'seriesDelete(input: {name: "s", from: null, to: "2027-01-01T00:00:00Z"})',
 ])('the null in %s is refused', async (field) => {
   expect(await refusalOf(field)).toMatch(/^Nothing was written. In \w+, input\./);
@@ -148,10 +151,23 @@ test.each([
   `transaction(input: {operations: {${DELETE}, conditions: {text: "", version: null}}})`,
   `transaction(input: {success: {${DELETE}}, compare: [], ifUnchanged: null})`,
   'transaction(input: {operations: {type: ADD, key: "n", by: 0}})',
-  'deleteRange(input: {prefix: "logs/", start: null, end: null})',
+  'deleteRange(input: {prefix: "logs/", start: null, end: null, message: null})',
+  'deleteRange(input: {prefix: null, start: "logs/1", end: "logs/2"})',
   'schemaDelete(input: {prefix: ""})',
 ])('%s has one meaning, and runs', async (field) => {
   expect(await refusalOf(field)).toBeUndefined();
+});
+
+test.each([
+  [{ start: 'z/2', end: null }, 'end'],
+  [{ prefix: null, start: 'z/2' }, 'prefix'],
+  [{ prefix: 'z/', start: 'z/2', end: null }, 'end'],
+  [{ prefix: 'z/', start: null, end: 'z/5' }, 'start'],
+  [{ prefix: 'z/', namespace: null }, 'namespace'],
+])('deleteRange refuses the variable %j', async (input, member) => {
+  expect(await refusalOf('deleteRange(input: $v)', 'DeleteRangeInput!', input)).toContain(
+    `input.${member} is null`,
+  );
 });
 
 test.each(['', ', ttlSeconds: 1, removeTtl: true', ', removeTtl: false'])(

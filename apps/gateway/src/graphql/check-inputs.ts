@@ -6,7 +6,7 @@
  * variable that is null counts as unset too.
  *
  * Any other null means "not given", because generated clients send it for every member that is not
- * set. It is refused only if it leaves a guard empty, or a delete without a lower bound.
+ * set. It is refused only if it leaves a guard empty, or stands for a bound that a delete needs.
  */
 import {
   type FieldSchema,
@@ -41,23 +41,31 @@ export function checkInputs({ plan: { root }, variables }: PreparedOperation): v
 
 function inputFault(schema: MessageSchema, input: Input, path: string): Fault {
   const fields = fieldsOf(schema);
-  let nullBound: string | undefined;
-  let hasLowerBound = false;
   for (const name in input) {
     // The conditions of a transaction's operation have other names than their fields.
     const field =
       fields.get(name) ?? (schema.name === 'OperationCondition' ? CONDITION : undefined);
-    if (field?.mark === 'LOWER_BOUND') {
-      if (input[name] === null) nullBound ??= name;
-      else hasLowerBound = true;
-    }
-    if (field === undefined || input[name] === null) continue;
+    if (field === undefined || (input[name] === null && mayBeNull(name, schema, input))) continue;
     const fault = memberFault(field, input[name], `${path}.${name}`);
     if (fault !== undefined) return fault;
   }
-  if (nullBound !== undefined && !hasLowerBound)
-    return `${path}.${nullBound} ${valueFault('LOWER_BOUND', null)}`;
   return operandFault(schema, input, path);
+}
+
+/**
+ * A range is given by a prefix or by its two ends. If one of these forms is complete, the other may
+ * be null as a whole. Any other null bound would widen the range, or move it to another namespace.
+ */
+function mayBeNull(name: string, schema: MessageSchema, input: Input): boolean {
+  const fields = fieldsOf(schema);
+  const isBound = (member: string) => fields.get(member)?.mark?.endsWith('BOUND') === true;
+  if (!isBound(name)) return true;
+  if (name === 'namespace') return false;
+  const ends = [...fields.keys()]
+    .filter((member) => isBound(member) && member !== 'namespace' && member !== 'prefix')
+    .map((member) => input[member]);
+  if (name === 'prefix') return !ends.some(isMissing);
+  return !isMissing(input['prefix']) && ends.every(isMissing);
 }
 
 const CONDITION = { mark: 'GUARD_MAY_BE_EMPTY', type: 'bytes' } as const;
