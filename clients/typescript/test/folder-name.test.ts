@@ -25,6 +25,9 @@ test.each([
   ['app', ['app-old', 'app/a'], true, true],
   ['app', ['app', 'app/a'], true, true],
   ['user:1', ['user:1:name', 'user:10:name'], true, true],
+  ['conf', ['conf', 'config/a'], true, true],
+  ['usr/1', ['usr/1', 'usr/10', 'usr/2'], true, true],
+  ['app/', ['app/', 'app/a'], false, false],
   ['app', ['app2/a', 'apple'], false, true],
   ['app', ['app/a', 'app/b', 'other'], false, false],
   ['app/config', ['app/config', 'app/other'], false, false],
@@ -37,6 +40,13 @@ test.each([
     expect(await isRefused(checkReplacedPrefix(storeOf(keys), name))).toBe(restores);
   },
 );
+
+test.each([
+  [['app', 'apple'], /the key app, .* such as apple\..*kvstore del KEY.* key, or add --literal/],
+  [['app', 'app/a'], /kvstore del KEY.*app\/ for the folder.*--literal/],
+])('the refusal for a key that begins others names each reading: %j', async (keys, says) => {
+  await expect(checkDeletedPrefix(storeOf(keys), 'app')).rejects.toThrow(says);
+});
 
 test('a refusal names both readings and --literal, also to a user who may not list', async () => {
   const says = /folder app\/, or all keys that begin with app, such as app(le|2)\..*--literal/;

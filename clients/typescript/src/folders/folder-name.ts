@@ -15,10 +15,14 @@ export function checkGrantedPrefix(prefix: string): void {
   if (folderPrefix(prefix) !== prefix) refuse(prefix);
 }
 
-/** Refuses a delete that would reach both into a folder and beyond it. */
+/** Refuses a delete that names a key or a folder, and would reach beyond it. */
 export async function checkDeletedPrefix(kv: KvClient, prefix: string): Promise<void> {
   if (folderPrefix(prefix) === prefix) return;
   const folder = await storedFolder(kv, prefix);
+  if ((await keyAtEnd(kv, prefix, '', false)) === prefix) {
+    const last = await keyAtEnd(kv, prefix, '', true);
+    if (last !== undefined && last !== prefix) refuseKey(prefix, folder, last);
+  }
   if (folder === undefined) return;
   const outsider = await keyOutside(kv, prefix, folder);
   if (outsider !== undefined) refuse(prefix, folder, outsider);
@@ -59,6 +63,13 @@ async function keyAtEnd(kv: KvClient, name: string, separator: string, reverse: 
     if (KvError.is(error, 'PERMISSION_DENIED')) refuse(name);
     throw error;
   }
+}
+
+function refuseKey(key: string, folder: string | undefined, other: string): never {
+  const forFolder = folder === undefined ? '' : ` write ${folder} for the folder,`;
+  throw invalid(
+    `${key} can mean the key ${key}, or all keys that begin with ${key}, such as ${other}. Nothing was changed. Run kvstore del KEY without --prefix for that key,${forFolder} or add --literal for all of them`,
+  );
 }
 
 function refuse(prefix: string, folder = folderPrefix(prefix), outsider = `${prefix}2`): never {
