@@ -173,3 +173,17 @@ test('a job that only waits for its signal keeps its process alive, and a lock w
   const { stdout } = await promisify(execFile)(process.execPath, words, { cwd: root });
   expect(stdout).toBe('done\n');
 });
+
+test('a ttl of null is not given', async () => {
+  const options = { ttl: null };
+  const job = jest.fn();
+  await kv.withLock('null/lock', job, options);
+  await kv.once('null', 1, job, options);
+  await kv.elect('null/leader').lead(job, options);
+  expect(job).toHaveBeenCalledTimes(3);
+  const queue = kv.queue('null');
+  const worked = Promise.withResolvers<unknown>();
+  await queue.add('data');
+  await using _worker = await queue.work(({ data }) => worked.resolve(data), options);
+  expect(await worked.promise).toBe('data');
+});

@@ -4,8 +4,8 @@ import type { Held } from '../keys/atomic.ts';
 import {
   checkedElsewhere,
   checkFunction,
-  checkOptions,
   describeValue,
+  givenOptions,
   type Rules,
 } from '../model/checks.ts';
 import { checkDuration } from '../model/duration.ts';
@@ -58,12 +58,16 @@ export async function lead(
   options: LeadOptions,
 ): Promise<void> {
   checkFunction(job, 'the job');
-  checkOptions(options, LEAD_RULES);
-  const { ttl = '15s', margin = 0, value: given = null } = options;
+  const {
+    ttl = '15s',
+    margin = 0,
+    value: given = null,
+    onError,
+  } = givenOptions(options, LEAD_RULES);
   // A lock has no content type, so the text "7" would be read as a number without its quotes.
   const { text: value = given } = encodeValue(given, JSON_TYPE);
   const ending = AbortSignal.any(closing.concat(options.signal ?? []));
-  const report = errorListener(options.onError, () => `the candidacy for ${describeValue(name)}`);
+  const report = errorListener(onError, () => `the candidacy for ${describeValue(name)}`);
   const runJob = async (lock: Lock): Promise<TermEnd> => {
     const { revision, namespaceName } = lock;
     const signal = AbortSignal.any([lock.signal, ending]);

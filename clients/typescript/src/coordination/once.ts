@@ -4,11 +4,12 @@
  */
 import {
   checkFunction,
-  checkOptions,
   checkText,
+  givenOptions,
   invalid,
   rule,
   type Rules,
+  type WithoutNulls,
 } from '../model/checks.ts';
 import { checkDuration, type Duration, wholeSeconds } from '../model/duration.ts';
 import { KvError } from '../model/errors.ts';
@@ -25,7 +26,7 @@ import type { Transaction } from './transaction.ts';
 
 export interface OnceOptions {
   /** How soon another caller takes over from one that has died. Default: 15 seconds. */
-  readonly ttl?: Duration;
+  readonly ttl?: Duration | null;
   /** How long a finished tick is known. Default: 7 days. */
   readonly remember?: Duration;
   /** The keys begin with this and the name. Default: `once/`. */
@@ -64,9 +65,9 @@ export async function once(
 ): Promise<boolean> {
   checkTick(tick, 'the tick');
   checkFunction(job, 'the job');
-  checkOptions(options, RULES);
-  return withAnySignal([...host.closing, options.signal], (signal) =>
-    runOnce(host, name, tick, job, { ...options, signal }),
+  const given = givenOptions(options, RULES);
+  return withAnySignal([...host.closing, given.signal], (signal) =>
+    runOnce(host, name, tick, job, { ...given, signal }),
   );
 }
 
@@ -75,7 +76,7 @@ async function runOnce(
   name: string,
   tick: string | number,
   job: (run: OnceRun) => unknown,
-  options: OnceOptions & { readonly signal: AbortSignal },
+  options: WithoutNulls<OnceOptions> & { readonly signal: AbortSignal },
 ): Promise<boolean> {
   const { ttl = '15s', remember = '7d', prefix = ONCE_PREFIX, signal } = options;
   if (wholeSeconds(remember) === 0) throw invalid('remember must be at least 1 second');

@@ -107,7 +107,7 @@ export function checkOptions(options: unknown, rules: Rules): void {
   checkMembers(options, 'options', rules);
 }
 
-type WithoutNulls<Options> = { [Name in keyof Options]: Exclude<Options[Name], null> };
+export type WithoutNulls<Options> = { [Name in keyof Options]: Exclude<Options[Name], null> };
 
 /** Checks the options of a write, and returns those that are given: null is not, unless it is a guard. */
 export function givenOptions<Options extends object>(

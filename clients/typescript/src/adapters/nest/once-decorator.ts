@@ -11,9 +11,9 @@ import { ONCE_PREFIX, type OnceOptions, type OnceRun } from '../../coordination/
 import type { KvClient } from '../../kv-client.ts';
 import {
   checkName,
-  checkOptions,
   checkText,
   describeValue,
+  givenOptions,
   invalid,
   type Rules,
 } from '../../model/checks.ts';
@@ -63,8 +63,7 @@ const JOBS = 'kvstore:once';
 
 /** Runs the method in one replica for each period. It works above and below `@Cron`. */
 export function Once(name: string, options: ScheduledOptions): ScheduledDecorator {
-  checkOptions(options, RULES);
-  const { period, connection, ...given } = options;
+  const { period, connection, ...given } = givenOptions(options, RULES);
   checkSeconds(period, 'period');
   const folder = folderOf(given.prefix ?? ONCE_PREFIX, name);
   const periodMs = millisecondsOf(period);

@@ -11,8 +11,8 @@ import type { Call } from '../../http/operation-call.ts';
 import {
   checkedElsewhere,
   checkName,
-  checkOptions,
   describeValue,
+  givenOptions,
   type Rules,
 } from '../../model/checks.ts';
 import { checkDuration, type Duration } from '../../model/duration.ts';
@@ -41,7 +41,7 @@ type CheckingClient = Pick<LockClient, 'call' | 'get'>;
 
 export interface LockOptions extends LeaseOptions {
   /** For how long the lock outlives a holder that crashes; by default 15 seconds. */
-  readonly ttl?: Duration;
+  readonly ttl?: Duration | null;
   /**
    * How long to wait while another client holds the lock. Defaults to `timeout`, or else to no
    * limit. If the wait runs out, the error is `CONDITION_FAILED`. With 0, a single attempt is made.
@@ -124,13 +124,15 @@ export class Lock implements AsyncDisposable {
     { keepsProcessAlive = false } = {},
   ): Promise<Lock> {
     checkName(name, 'the name of a lock');
-    checkOptions(options, RULES);
-    const { ttl = '15s', value = '', signal, margin } = options;
-    const waiter = new LockWaiter(kv, name, jsonBytesOf(encodeValue(value)), options);
-    const deadline = nowMs() + waitMsOf(options);
+    const given = givenOptions(options, RULES);
+    const { ttl = '15s', signal, margin } = given;
+    // A value of null is the JSON value.
+    const { value = '' } = options;
+    const waiter = new LockWaiter(kv, name, jsonBytesOf(encodeValue(value)), given);
+    const deadline = nowMs() + waitMsOf(given);
     for (;;) {
       const lease = await kv.lease(ttl, {
-        ...callOptionsOf(options),
+        ...callOptionsOf(given),
         ...(margin !== undefined && { margin }),
       });
       try {

@@ -1,10 +1,11 @@
 /** The options of a worker. */
 import {
   checkFunction,
-  checkOptions,
   describeValue,
+  givenOptions,
   rule,
   type Rules,
+  type WithoutNulls,
 } from '../../model/checks.ts';
 import { checkDuration, checkTimeout, type Duration } from '../../model/duration.ts';
 import { errorListener } from '../error-listener.ts';
@@ -18,14 +19,14 @@ export interface WorkOptions<Data = unknown> {
   /** The pause after the first failure. It doubles with each further one. Default: 1 second. */
   readonly backoff?: Duration;
   /** How soon the jobs of this worker return if it dies. Default: 15 seconds. */
-  readonly ttl?: Duration;
+  readonly ttl?: Duration | null;
   /** An attempt fails after this time, and its `signal` aborts. Default: no limit. */
   readonly timeout?: Duration;
   /** Gets the errors of jobs, and without `job` those of the store. Default: `console.error`. */
   readonly onError?: (error: unknown, job?: Job<Data>) => void;
 }
 
-export type WorkSettings = Required<Omit<WorkOptions, 'timeout'>> & {
+export type WorkSettings = Required<WithoutNulls<Omit<WorkOptions, 'timeout'>>> & {
   readonly timeout: Duration | undefined;
 };
 
@@ -44,9 +45,9 @@ const RULES: Rules = {
 };
 
 export function settingsOf(folder: string, options: WorkOptions): WorkSettings {
-  checkOptions(options, RULES);
-  const { concurrency = 1, attempts = 5, backoff = '1s', ttl = '15s', timeout } = options;
-  const onError = errorListener(options.onError, (job?: Job) => {
+  const given = givenOptions(options, RULES);
+  const { concurrency = 1, attempts = 5, backoff = '1s', ttl = '15s', timeout } = given;
+  const onError = errorListener(given.onError, (job?: Job) => {
     const subject = job ? `attempt ${job.attempt} of job ${describeValue(job.id)}` : 'a request';
     return `${subject} in ${folder}`;
   });
