@@ -39,8 +39,8 @@ class CommandDriver implements Driver {
     const [exitCode] = (await once(program, 'close')) as [number | null];
     const text = Buffer.from(exitCode === 0 ? out : notices, 'latin1').toString();
     if (exitCode === 0) return { reply: withoutDefaults(JSON.parse(text)) as Fields };
-    const { code, detail } = JSON.parse(text) as { code: ErrorCode; detail: string };
-    return { code, detail };
+    const { code, detail, reason } = JSON.parse(text) as Extract<Result, { code: ErrorCode }>;
+    return { code, detail, reason };
   }
 
   close(): void {
