@@ -310,7 +310,7 @@ const cases: Case[] = [
     'an unknown parameter of status',
     '/api/v1/admin/status?x=1',
     'INVALID_ARGUMENT',
-    /nearest is "timeout"/,
+    /"x"; this route accepts only .*timeout/,
   ],
   ['an unknown route', '/api/v1/nothing', 'ROUTE_NOT_FOUND', /no such route/],
   ['the root', '/', 'ROUTE_NOT_FOUND', /no such route/],

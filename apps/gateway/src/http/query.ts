@@ -6,7 +6,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { failure, type Failure } from '@kvstore/contract';
-import { nearestName } from '@kvstore/std';
+import { editDistance, nearestName } from '@kvstore/std';
 import { percentDecode } from './percent.ts';
 
 export type ParameterTable = Readonly<Record<string, 'single' | 'repeated'>>;
@@ -29,6 +29,7 @@ export class Query {
 }
 
 const EMPTY = new Query(new Map());
+const TYPO_DISTANCE_MAX = 2;
 
 /** `inPath` names parameters that the route has in its path and not in the query. */
 export function parseQuery(
@@ -59,11 +60,14 @@ export function parseQuery(
 }
 
 function unknownParameter(name: string, table: ParameterTable): Failure {
-  const nearest = nearestName(name, Object.keys(table));
-  const shown = JSON.stringify(name.slice(0, 64));
-  const hint =
-    nearest === undefined ? 'this route accepts no parameters' : `the nearest is "${nearest}"`;
-  return failure('INVALID_ARGUMENT', `Unknown query parameter ${shown}; ${hint}.`);
+  const known = Object.keys(table);
+  const shown = name.slice(0, 64);
+  const nearest = nearestName(shown, known);
+  const isTypo = nearest !== undefined && editDistance(shown, nearest) <= TYPO_DISTANCE_MAX;
+  const hint = isTypo
+    ? `the nearest is "${nearest}"`
+    : `this route accepts ${known.length === 0 ? 'no parameters' : `only ${known.join(', ')}`}`;
+  return failure('INVALID_ARGUMENT', `Unknown query parameter ${JSON.stringify(shown)}; ${hint}.`);
 }
 
 function decode(text: string): string | undefined {

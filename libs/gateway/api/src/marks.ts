@@ -64,8 +64,10 @@ export function valueFault(mark: Mark, value: unknown): string | undefined {
   const blank = blankOf(value);
   if (blank === undefined || !(REFUSED[mark] as readonly Blank[]).includes(blank)) return undefined;
   if (mark === 'NAMESPACE') return `is ${blank}: name a namespace, or leave it out`;
+  const fault = `is ${blank}, so it would limit nothing: give it a value`;
+  if (mark.endsWith('BOUND')) return `${fault}. Leave it out only if the other fields limit enough`;
   const removal = mark === 'RIGHT' ? '. To remove the restriction, list it in clear' : '';
-  return `is ${blank}, so it would limit nothing: give it a value, or leave it out${removal}`;
+  return `${fault}, or leave it out${removal}`;
 }
 
 export function blankOf(value: unknown): Blank | undefined {

@@ -47,6 +47,18 @@ test('every entry of one revision is streamed as a line, with no page limit', as
   expect(linesIn(await stream('', 'HEAD'))).toEqual([]);
 });
 
+test.each([
+  ['1', 'true'],
+  ['True', 'true'],
+  ['0', 'false'],
+  ['False', 'false'],
+])('keys_only=%s means %s', async (text, meaning) => {
+  await gateway.put('/api/v1/keys/a', 'value');
+  const [line] = linesIn(await stream(`?keys_only=${text}`));
+  expect(line).toHaveProperty('key', 'a');
+  expect('value' in line!).toBe(meaning === 'false');
+});
+
 test('a refused request gets a problem document before anything is streamed', async () => {
   for (const query of [
     'cursor=x',
