@@ -32,7 +32,16 @@ const { json } = fc.letrec<{ json: string }>((tie) => ({
       .map((members) => `{${members.map((member) => member.join(': ')).join()}}`),
   ),
 }));
-const parts = await fc.sample(fc.tuple(json, number), { seed: SEED, numRuns: DOCUMENTS });
+/** An update may refuse two numbers that are the same float. */
+const hasNoTwins = (texts: readonly string[]): boolean => {
+  const numbers = new Set(texts.join().match(/-?\d[\d.eE+-]*/g));
+  const long = [...numbers].filter((digits) => digits.length > 15);
+  return long.every((a) => [...numbers].every((b) => a === b || Number(a) !== Number(b)));
+};
+const parts = await fc.sample(fc.tuple(json, number).filter(hasNoTwins), {
+  seed: SEED,
+  numRuns: DOCUMENTS,
+});
 const documents = parts.map(([data, item]) => `{"data":${data},"items":[${item}]}`);
 const keys = documents.map((_, i) => `d/${String(i).padStart(3, '0')}`);
 
@@ -143,5 +152,37 @@ for entry in list(kv.list('d/')):
     const env = { PYTHONPATH: join(root, 'clients/python'), PYTHONDONTWRITEBYTECODE: '1' };
     await run(python, ['-c', program], { env: { ...process.env, ...env } });
     await expectStored(changed);
+  });
+});
+
+describe('no number gets other digits', () => {
+  const putJson = (key: string, text: string) =>
+    kv.put(key, Buffer.from(text), { contentType: 'application/json' });
+
+  test.each<[string, () => Promise<unknown>]>([
+    ['update', () => kv.update<unknown[]>('twins', (list) => list?.slice(1))],
+    [
+      'transact',
+      () =>
+        kv.transact(async (tx) =>
+          tx.put('twins', (await tx.get<unknown[]>('twins'))?.value.slice(1)),
+        ),
+    ],
+  ])('when %s removes an item with the same float', async (_call, removeFirst) => {
+    await putJson('twins', '[{"d":1.123456789012345678},{"d":1.123456789012345679}]');
+    await removeFirst();
+    expect((await kv.get('twins'))?.text()).toBe('[{"d":1.123456789012345679}]');
+  });
+
+  test('from a schema that wants a string', async () => {
+    await putJson('app/build', '{"version":1.10,"number":7}');
+    const coerced = z.object({ version: z.coerce.string() });
+    const refusal = 'the number 1.10 would be read as "1.1": store it as a string';
+    const config = (build: z.ZodType) => kv.config('app/', { schema: z.object({ build }) });
+    await expect(kv.collection('app/', coerced).get('build')).rejects.toThrow(refusal);
+    await expect(config(coerced)).rejects.toThrow(refusal);
+    await expect(config(z.object({ version: z.string() }))).rejects.toThrow('store it as a string');
+    const exact = kv.collection('app/', z.object({ number: z.coerce.string() }));
+    expect((await exact.get('build'))?.value).toEqual({ number: '7' });
   });
 });

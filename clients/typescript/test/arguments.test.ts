@@ -74,6 +74,7 @@ test.each<[string, () => Promise<unknown>]>([
   ['idempotencyKey is empty', () => kv.put('k', '', { idempotencyKey: '' })],
   ['contentType is empty', () => kv.put('k', '', { contentType: '' })],
   ['contentType must be', () => kv.put('k', '', { contentType: 'a\nb' })],
+  ['no lease has the id 0', () => kv.put('k', '', { lease: 0 })],
   ['lease must be an integer', () => kv.put('k', '', { lease: any({ id: '1' }) })],
   ['tags must be an object, not a Map', () => kv.put('k', '', { tags: any(new Map()) })],
   ['the tag "n" must be a string', () => kv.put('k', '', { tags: { n: any(1) } })],

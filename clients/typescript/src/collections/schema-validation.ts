@@ -26,6 +26,8 @@ export interface Issue {
 
 export type MaybePromise<Value> = Value | Promise<Value>;
 
+export const STORE_AS_STRING = 'store it as a string, with quotes in JSON or YAML';
+
 /** Stops the walks on a cycle. */
 const DEPTH_MAX = 32;
 
@@ -46,6 +48,31 @@ export function validateJson(schema: StandardSchema, input: unknown): MaybePromi
       return issues.length === 0 ? again : { issues };
     });
   });
+}
+
+/**
+ * Refuses a text that the schema has made of a number, if the number is stored with other digits:
+ * `z.coerce.string()` makes '1.1' of the version 1.10. `digitsAt` returns such digits.
+ */
+export function refuseRespelling(
+  input: unknown,
+  result: SchemaResult,
+  digitsAt: (path: readonly string[]) => string | undefined,
+): SchemaResult {
+  if (result.issues !== undefined) return result;
+  const issuesIn = (given: unknown, output: unknown, path: readonly string[]): Issue[] => {
+    const digits = typeof given === 'number' && output === String(given) && digitsAt(path);
+    if (digits) {
+      const message = `the number ${digits} would be read as "${String(given)}": ${STORE_AS_STRING}`;
+      return [{ message, path }];
+    }
+    if (!childrenOf(given, path.length) || !childrenOf(output, path.length)) return [];
+    return Object.entries(given as object).flatMap(([name, child]) =>
+      issuesIn(child, Reflect.get(output as object, name), [...path, name]),
+    );
+  };
+  const issues = issuesIn(input, result.value, []);
+  return issues.length === 0 ? result : { issues };
 }
 
 /** Like `then`, but runs `step` synchronously if `value` is not a promise. */

@@ -8,12 +8,14 @@ import { fingerprintOf, membersOf, refuseMutation } from '../keys/mutations.ts';
 import { rule } from '../model/checks.ts';
 import type { Entry } from '../model/entry.ts';
 import { KvError } from '../model/errors.ts';
+import { mayHaveRespelledNumber, respelledDigitsAt } from '../model/json-digits.ts';
 import { isSame } from '../model/plain-data.ts';
 import { tryParseJson, bytesOf, decodeBytes, encodeValue } from '../model/value.ts';
 import {
   andThen,
   type MaybePromise,
   pathOf,
+  refuseRespelling,
   type SchemaResult,
   type StandardSchema,
   validateJson,
@@ -49,8 +51,7 @@ export class ValueSchema {
 
   /** Returns the schema's output for a stored value. */
   async read(entry: Entry): Promise<unknown> {
-    const { result } = await this.#validateStored(entry.value, entry.contentType);
-    return outputOrThrow(entry.key, result);
+    return storedOutput(entry, await this.#validateStored(entry.value, entry.contentType));
   }
 
   /**
@@ -75,7 +76,7 @@ export class ValueSchema {
    */
   async applyChange(entry: Entry, change: (value: unknown) => unknown): Promise<unknown> {
     const { input, result } = await this.#validateStored(entry.value, entry.contentType);
-    const output = outputOrThrow(entry.key, result);
+    const output = storedOutput(entry, { input, result });
     const stripped = findStripped(input, output);
     // `stripped.output` is `output` with marks on its nested objects, so that a stripped member can
     // return to its object even if `change` moves that object.
@@ -143,6 +144,14 @@ export class ValueSchema {
   #validate(value: unknown): MaybePromise<SchemaResult> {
     return validateJson(this.#schema, value);
   }
+}
+
+function storedOutput(entry: Entry, { input, result }: InputAndResult): unknown {
+  const stored = entry.text();
+  const checked = mayHaveRespelledNumber(stored)
+    ? refuseRespelling(input, result, (path) => respelledDigitsAt(stored, path))
+    : result;
+  return outputOrThrow(entry.key, checked);
 }
 
 function outputOrThrow(

@@ -2,13 +2,16 @@
 import {
   type Issue,
   pathOf,
+  refuseRespelling,
   type StandardSchema,
+  STORE_AS_STRING,
   validateJson,
 } from '../collections/schema-validation.ts';
 import { messageOf } from '../coordination/error-message.ts';
 import { requireSettings } from '../model/folder.ts';
 import { invalid } from '../model/checks.ts';
 import { KvError } from '../model/errors.ts';
+import { respelledDigitsAt } from '../model/json-digits.ts';
 import { isRecord } from '../model/plain-data.ts';
 import { tryParseJson } from '../model/value.ts';
 import { type Member, membersOf, merge } from './merge.ts';
@@ -67,12 +70,16 @@ async function outputOf(layers: Layers, schema: StandardSchema): Promise<unknown
     .toReversed();
   const asJson = new Set<Member>();
   for (;;) {
-    const result = await validateJson(schema, merge(layers, asJson));
+    const input = merge(layers, asJson);
+    const result = refuseRespelling(input, await validateJson(schema, input), (path) => {
+      const member = memberOf({ message: '', path }, index);
+      return member && respelledDigitsAt(member.entry.text(), path.slice(member.path.length));
+    });
     if (result.issues === undefined) return result.value;
     const untried = result.issues
       .flatMap((issue) => memberOf(issue, index) ?? [])
       .filter((member) => !asJson.has(member) && isJsonText(member));
-    if (untried.length === 0) throw issuesError(result.issues, index);
+    if (untried.length === 0) throw issuesError(result.issues, index, input);
     for (const member of untried) asJson.add(member);
   }
 }
@@ -99,13 +106,21 @@ function isJsonText({ entry }: Member): boolean {
   return tryParseJson(entry.value, entry.contentType) !== undefined;
 }
 
-function issuesError(issues: readonly Issue[], index: MemberIndex): KvError {
+function issuesError(issues: readonly Issue[], index: MemberIndex, input: unknown): KvError {
   const descriptions = issues.map((issue) => {
     const key = memberOf(issue, index)?.entry.key;
     const place = pathOf(issue).join('.') + (key ? ` (key ${JSON.stringify(key)})` : '');
-    return place === '' ? issue.message : `${place}: ${issue.message}`;
+    const message = issue.message + (wantsString(issue, input) ? `: ${STORE_AS_STRING}` : '');
+    return place === '' ? message : `${place}: ${message}`;
   });
   return new KvError('INVALID_ARGUMENT', descriptions.join('; '), { problem: { issues } });
+}
+
+/** Whether a number was refused where a string belongs. Only the message of an issue tells that. */
+function wantsString(issue: Issue, input: unknown): boolean {
+  const value = pathOf(issue).reduce((parent, name) => Reflect.get(Object(parent), name), input);
+  const isNumber = typeof value === 'number' || typeof value === 'bigint';
+  return isNumber && /\bstring\b/i.test(issue.message) && !issue.message.endsWith(STORE_AS_STRING);
 }
 
 /** Freezes plain objects and arrays, at any depth. */

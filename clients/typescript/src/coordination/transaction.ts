@@ -12,7 +12,7 @@ import { asJsonIfMisread, refuseMisreading } from '../keys/misread-text.ts';
 import { checkName, describeValue, invalid } from '../model/checks.ts';
 import { Entry } from '../model/entry.ts';
 import { KvError } from '../model/errors.ts';
-import { distinctiveNumbersIn, keepDigits, type StoredNumber } from '../model/json-digits.ts';
+import { keepDigits, type StoredNumber, trackDigits } from '../model/json-digits.ts';
 import type { CallOptions } from '../model/options.ts';
 import type { HostClient } from './host.ts';
 import type { Footprint } from './key-turns.ts';
@@ -85,7 +85,7 @@ export class BufferedTransaction implements Transaction {
 
   put(key: string, value: unknown, options?: ContentOptions): void {
     this.#checkOpen();
-    const put = this.#withKeptDigits(putOperation(key, value, options));
+    const put = this.#withKeptDigits(putOperation(key, value, options), value);
     const earlier = this.#writes.get(key);
     if (put.keep_ttl !== true || earlier === undefined) return this.write(put);
     // The store never sees the earlier write, whose expiry is the one to keep.
@@ -188,18 +188,20 @@ export class BufferedTransaction implements Transaction {
   async #read(key: string): Promise<Entry | undefined> {
     const entry = await this.#snapshot.get(key);
     if (entry === undefined) return undefined;
-    const numbers =
-      entry.hasValue && !this.#entries.has(key) ? distinctiveNumbersIn(entry.text()) : [];
+    const numbers = this.#entries.get(key) === entry ? [] : trackDigits(entry);
     if (numbers.length > 0) this.#numbers = [...this.#numbers, ...numbers];
     this.#entries.set(key, entry);
     return this.#asJson?.get(key) ?? entry;
   }
 
-  #withKeptDigits(put: TransactionOperation): TransactionOperation {
-    const { key, value = '', encoding, content_type: type = '' } = put;
+  #withKeptDigits(put: TransactionOperation, value: unknown): TransactionOperation {
+    const { key, value: json = '', encoding, content_type: type = '' } = put;
     if (encoding === 'base64' || kindOfType(type) !== 'json') return put;
     const entry = this.#entries.get(key);
-    return { ...put, value: keepDigits(value, entry?.hasValue ? entry.text() : '', this.#numbers) };
+    return {
+      ...put,
+      value: keepDigits(value, json, entry?.hasValue ? entry.text() : '', this.#numbers),
+    };
   }
 
   /** Returns undefined unless the key is put. */

@@ -5,7 +5,7 @@ import { kindOfType } from '../gen/value-kind.ts';
 import { checkFunction, givenOptions } from '../model/checks.ts';
 import { ConflictBackoff, isLostRace } from '../model/conflicts.ts';
 import type { Entry } from '../model/entry.ts';
-import { keepDigits, mayHaveRespelledNumber } from '../model/json-digits.ts';
+import { keepDigits, mayHaveRespelledNumber, trackDigits } from '../model/json-digits.ts';
 import {
   callOptionsOf,
   type PutOptions,
@@ -90,6 +90,7 @@ async function changedValue<Value>(entry: Entry<Value>, change: Change<Value>): 
   // JSON can be parsed again if need be, but the entry may have no other copy of its bytes.
   const bytesBefore = isBytes(current) ? entry.bytes().slice() : undefined;
   const members = membersOf(current);
+  trackDigits(entry);
   const result = await change(current, entry);
   refuseMutation(
     current,
@@ -128,7 +129,7 @@ function withKeptDigits(
   if (!mayHaveRespelledNumber(stored)) return [value, options];
   const { text = '', contentType } = encodeValue(value, options.contentType);
   if (kindOfType(contentType) !== 'json') return [value, options];
-  const exact = keepDigits(text, stored);
+  const exact = keepDigits(value, text, stored);
   if (exact === text) return [value, options];
   return [bytesOf({ text: exact, contentType }), { ...options, contentType }];
 }

@@ -170,9 +170,14 @@ const CONTENT_RULES: Rules = {
   contentType: checkPrintable,
   contentEncoding: checkPrintable,
   tags: checkTags,
-  lease: (lease, name) =>
-    checkCount((lease as { readonly id?: unknown } | null)?.id ?? lease, name),
+  lease: checkLease,
 };
+
+function checkLease(lease: unknown, name: string): void {
+  const id = (lease as { readonly id?: unknown } | null)?.id ?? lease;
+  checkCount(id, name);
+  if (id === 0) throw invalid('no lease has the id 0: pass a lease, or leave the option out');
+}
 
 export function checkTtlOrKeep(ttl: unknown, name: string): void {
   if (ttl !== 'keep' && ttl !== null) checkDuration(ttl, name);

@@ -5,6 +5,8 @@
 
 /** Matches times without month, day or zone names, which is the common case. */
 const ONLY_DIGITS = /^[\d\s:.+TZ-]*$/;
+/** `20261227T120000Z`, the basic format of ISO 8601, with its zone. */
+const ISO_BASIC = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d(?:[.,]\d+)?)?(?=[Z+-])/;
 const WEEKDAY = /^(?:mon|tues?|wed(?:nes)?|thu(?:rs)?|fri|sat(?:ur)?|sun)(?:day)?(?:,\s*|\s+|$)/i;
 /** `Dec 27 12:00:00 UTC 2026`, as `date`, git and Java print it after the weekday. */
 const YEAR_LAST = /^([a-z]{3}) +(\d\d?) (\d\d:\d\d:\d\d(?: [AP]M)?(?: \S+)?) (\d{4})\b/i;
@@ -28,8 +30,11 @@ const RFC_2822_ZONES: Readonly<Record<string, string>> = {
   PST: '-0800',
 };
 
-/** Rewrites the formats above to the form `27 Dec 2026 12:00:00 +0100`. A numeric date keeps its form. */
+/** Rewrites the formats above to the form `27 Dec 2026 12:00:00 +0100`. A numeric date stays numeric. */
 export function normalizeTimestamp(time: string): string {
+  const [basic, year, month, day, hour, minute, second = '00'] = ISO_BASIC.exec(time) ?? [];
+  if (basic !== undefined)
+    return `${year}-${month}-${day}T${hour}:${minute}:${second}${time.slice(basic.length)}`;
   if (ONLY_DIGITS.test(time)) return time;
   return time
     .replace(

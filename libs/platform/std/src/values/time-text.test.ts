@@ -3,6 +3,8 @@ import { parseTime } from './time-text.ts';
 
 test.each([
   ['ISO 8601', '2026-12-23T02:10:00Z'],
+  ['ISO 8601, basic', '20261223T021000Z'],
+  ['ISO 8601, basic with an offset', '20261223T0310+0100'],
   ['date -Ins', '2026-12-23T03:10:00,000000000+01:00'],
   ['date -R', 'Wed, 23 Dec 2026 03:10:00 +0100'],
   ['date -u', 'Wed Dec 23 02:10:00 UTC 2026'],
@@ -29,6 +31,8 @@ test.each([
 
   '01/02/2026 12:00Z',
   'Wed Dec 23 02:10:00 IST 2026',
+  '20261223T021000',
+  '20261223T021000Z-1042',
   '2026-02-30T00:00Z',
   '2026-12-23T25:00Z',
 ])('%p names no single instant', (text) => {
