@@ -70,7 +70,6 @@ class KvClient:
             token = basic_credentials(user)
         if not callable(token):
             authorization(token)
-        # An empty one is that of an environment variable that is not set.
         self._api = Api(Gateways(addresses, tls), _check_namespace(namespace), timeout, token)
         self._empty_locks: set[LockId] = set()
 
