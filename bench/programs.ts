@@ -72,12 +72,9 @@ export async function benchPrograms(args: readonly string[]): Promise<ProgramsRe
 }
 
 async function publish(given: Options): Promise<ProgramsResult[]> {
-  const node20 = process.env['KV_NODE_20'];
-  if (node20 === undefined) throw new UsageError('--publish also runs Node.js 20: set KV_NODE_20');
   const commit = describeCommit();
   const results = [
     await measureLayout('nodes', given),
-    await measureLayout('nodes', { ...given, node: node20 }),
     await measureLayout('nodes', { ...given, tls: true }),
     await measureLayout('services', given),
   ];

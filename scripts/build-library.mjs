@@ -41,7 +41,6 @@ await compile(globSync('{src,testing}/**/*.ts', { cwd: client }), {
 if (isClientAlone) {
   rmSync(join(out, 'testing'), { recursive: true });
 } else {
-  await compile(globSync('testing/bundled/*.ts', { cwd: client }), { format: 'cjs', bundle: true });
   const entries = globSync('{src/index,src/adapters/*,testing/*}.ts', { cwd: client });
   await compile(entries, { format: 'esm', outExtension: { '.js': '.mjs' } });
   for (const entry of entries) {
@@ -59,7 +58,7 @@ async function compile(entryPoints, options) {
     outdir: out,
     metafile: true,
     platform: 'node',
-    target: 'node20',
+    target: 'es2024',
     logLevel: 'warning',
     ...options,
   });

@@ -27,10 +27,7 @@ export interface Runtime {
   readonly cpuProfiles: string | undefined;
 }
 
-/**
- * Compiles the program, because Node.js 20 cannot run TypeScript, and returns its path. `client` is
- * the entry file of another version of our client.
- */
+/** Bundles the program, and returns its path. `client` is the entry file of another version of our client. */
 export async function buildProgram(client?: string): Promise<string> {
   const outfile = join(PROGRAMS, client === undefined ? 'program.mjs' : 'program-of-base.mjs');
   await build({
@@ -39,7 +36,7 @@ export async function buildProgram(client?: string): Promise<string> {
     bundle: true,
     format: 'esm',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     conditions: ['kvstore-source'],
     external: ['etcd3', 'nats', '@nats-io/kv'],
     alias: client === undefined ? {} : { '@kvstore/client': client },

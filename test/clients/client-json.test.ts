@@ -4,10 +4,9 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
-import { build } from 'esbuild';
 import { z } from 'zod';
 import { CLI_MAIN } from '../support/command-line.ts';
-import { NodeProcess, root } from '../support/node-process.ts';
+import { NodeProcess } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const ID = 1_234_567_890_123_456_789n;
@@ -154,19 +153,17 @@ describe('an integer beyond 2^53', () => {
     expect(stdout).toContain(`"data":${DOCUMENT}`);
   });
 
-  const node20 = process.env['KV_NODE_20'] ?? '';
-  (node20 === '' ? test.skip : test)('is refused on Node.js 20 (KV_NODE_20)', async () => {
-    const client = join(directory.path, 'client.mjs');
-    const stdin = { contents: `export * from '@kvstore/client'`, resolveDir: root };
-    await build({ stdin, bundle: true, format: 'esm', platform: 'node', outfile: client });
-    const program = `
-      const { KvClient } = await import(${JSON.stringify(client)});
-      const kv = new KvClient(${JSON.stringify(node.rest)});
-      const show = (error) => console.log(error.code, error.message);
-      await kv.update('doc', (doc) => doc).catch(show);
-      await kv.put('doc', { id: 1n }).catch(show);`;
-    const { stdout } = await run(node20, ['--input-type=module', '-e', program], { env: {} });
-    expect(stdout).toMatch(/^(INVALID_ARGUMENT .*Node\.js 22.*\n){2}$/);
+  test('is refused in a browser without JSON.rawJSON', async () => {
+    const json = JSON as { rawJSON?: unknown };
+    const { rawJSON } = json;
+    const refusal = { code: 'INVALID_ARGUMENT', message: expect.stringContaining('JSON.rawJSON') };
+    json.rawJSON = undefined;
+    try {
+      await expect(kv.update('doc', (doc) => doc)).rejects.toMatchObject(refusal);
+      await expect(kv.put('doc', { id: 1n })).rejects.toMatchObject(refusal);
+    } finally {
+      json.rawJSON = rawJSON;
+    }
     expect((await kv.get('doc'))?.text()).toBe(DOCUMENT);
   });
 });

@@ -1,7 +1,6 @@
 /**
  * `npm install` of the packed repository, and of the repository itself, into an empty folder gives a whole node, and a cluster.
- * The packed one also runs on the oldest Node.js that the launcher accepts, if `KV_OLDEST_NODE` names its binary.
- * CI takes only the packed one, and starts its servers on the oldest Node.js.
+ * CI takes only the packed one.
  */
 import { execFile } from 'node:child_process';
 import {
@@ -37,20 +36,9 @@ const execute = promisify(execFile);
 const env = Object.fromEntries(
   Object.entries(process.env).filter(([name]) => !/^(npm_|NODE_OPTIONS$)/.test(name)),
 );
-const runWith =
-  (PATH: string | undefined) =>
-  async (cwd: string, ...[command, ...words]: readonly [string, ...string[]]) =>
-    (await execute(command, words, { cwd, env: { ...env, PATH }, maxBuffer: 64e6 })).stdout;
-const run = runWith(env['PATH']);
-
-const PINNED = { name: 'the pinned Node.js', binary: process.execPath, version: process.version };
-const launcher = readFileSync(join(root, 'scripts/kvstore.bin'), 'utf8');
-const [, major, minor] = /^kv_needed_major=(\d+) kv_needed_minor=(\d+)$/m.exec(launcher) ?? [];
-const OLDEST = {
-  name: 'the oldest Node.js (KV_OLDEST_NODE)',
-  binary: process.env['KV_OLDEST_NODE'] || undefined,
-  version: `v${major}.${minor}.0`,
-};
+const PATH = [dirname(process.execPath), env['PATH']].join(delimiter);
+const run = async (cwd: string, ...[command, ...words]: readonly [string, ...string[]]) =>
+  (await execute(command, words, { cwd, env: { ...env, PATH }, maxBuffer: 64e6 })).stdout;
 
 /** The installable forms of the package, each built below a given folder. */
 const packages = {
@@ -81,7 +69,6 @@ beforeAll(() => installTools(workspace.path, run), INSTALL_MS);
 afterAll(() => workspace.remove());
 
 const KINDS = Object.entries(packages).filter(([kind]) => !IS_CI || kind === 'tarball');
-const NODES_OF_TARBALL = IS_CI ? [OLDEST] : [PINNED, OLDEST];
 
 describe.each(KINDS)('from the %s', (kind, make) => {
   const directory = join(workspace.path, kind);
@@ -132,158 +119,149 @@ describe.each(KINDS)('from the %s', (kind, make) => {
     testRuntimes(project, run);
   }
 
-  for (const { name, binary, version } of kind === 'tarball' ? NODES_OF_TARBALL : [PINNED]) {
-    const PATH = [dirname(binary ?? ''), env['PATH']].join(delimiter);
-    const run = runWith(PATH);
-    (binary === undefined ? describe.skip : describe)(`on ${name}`, () => {
-      beforeAll(async () => {
-        expect(await run(project, 'node', '--version')).toBe(`${version}\n`);
-        for (const left of ['data', 'cluster'])
-          rmSync(join(project, left), { recursive: true, force: true });
-      });
-
-      test('the package has every service of a cluster', async () => {
-        for (const service of ['consensus', 'storage', 'gateway']) {
-          const help = await run(project, 'node_modules/.bin/kvstore', service, '--help');
-          expect(help).toContain(`Usage: kvstore ${service} [options]`);
-        }
-        expect(
-          await run(project, 'node_modules/.bin/kvstore', 'configure', 'node-1=10.0.0.1'),
-        ).toContain('machines/10.0.0.1');
-      });
-
-      test('the package finds its compression addons', async () => {
-        const code = join(project, 'node_modules/kvstore/dist/package/libs/storage/sqlite/src');
-        const load = `['snappy', 'lz4-napi'].map((name) => typeof require(name).compressSync).join()`;
-        expect(await run(code, 'node', '-p', load)).toBe('function,function\n');
-      });
-
-      test('kvstore start serves, flushes a segment, and stops', async () => {
-        const node = await NodeProcess.start({
-          dataDir: project,
-          program: [join(project, 'node_modules/.bin/kvstore'), 'start'],
-          env: { PATH, KVSTORE_MEMTABLE_SIZE: '1MB' },
-        });
-        const value = 'x'.repeat(300_000);
-        for (let i = 0; i < 8; i++) {
-          const put = await fetch(node.url(`key-${i}`), { method: 'PUT', body: value });
-          expect(put.status).toBe(201);
-        }
-        // Written by a thread that has a file of its own in the package.
-        const segments = join(project, 'data/standalone/storage/g0/segments');
-        while (!existsSync(segments) || readdirSync(segments).length === 0) await sleep(20);
-        expect(await (await fetch(node.url('key-0'))).text()).toBe(value);
-        const counted = await fetch(
-          `${node.rest}/graphql?query=%7B%20keys%20%7B%20totalCount%20%7D%20%7D`,
-        );
-        expect(await counted.json()).toEqual({ data: { keys: { totalCount: 8 } } });
-        for (const path of [
-          'openapi.json',
-          'docs/swagger-ui.css',
-          'docs/swagger-ui-bundle.js',
-          'docs/graphiql.js',
-        ]) {
-          expect([path, (await fetch(`${node.rest}/${path}`)).status]).toEqual([path, 200]);
-        }
-        const command = ['get', 'key-0', '--endpoints', node.rest];
-        expect(await run(project, join(project, 'node_modules/.bin/kvstore'), ...command)).toBe(
-          value,
-        );
-        expect(await node.stop()).toBe(0);
-      });
-
-      test('a client without a certificate is refused, also when it offers its last TLS session', async () => {
-        const authority = Authority.open(join(directory, 'tls'), 'test');
-        const { certFile, keyFile } = authority.ensureCertificate('server', {
-          name: 'server',
-          hosts: ['127.0.0.1'],
-        });
-        const node = await NodeProcess.start({
-          dataDir: project,
-          program: [join(project, 'node_modules/.bin/kvstore'), 'start'],
-          env: {
-            PATH,
-            // The store remembers that it needs credentials, and the other tests have none.
-            KVSTORE_DATA_DIR: join(directory, 'protected'),
-            KVSTORE_TLS_CERT_FILE: certFile,
-            KVSTORE_TLS_KEY_FILE: keyFile,
-            KVSTORE_TLS_CA_FILE: authority.caFile,
-            KVSTORE_TLS_CLIENT_AUTH: 'require_and_verify_client_cert',
-          },
-        });
-        const server = { port: Number(new URL(node.rest).port), ca: authority.cert };
-        const stranger = new ResumingClient(server);
-        const known = new ResumingClient({
-          ...server,
-          ...authority.issue({ name: 'ann', hosts: [] }),
-        });
-        const list = 'GET /api/v1/keys HTTP/1.1\r\nhost: test\r\nconnection: close\r\n\r\n';
-        for (let i = 0; i < 3; i++) {
-          expect(await stranger.exchange(list)).toMatch(/^HTTP.1.1 401 /);
-          expect(await known.exchange(list)).toMatch(/^HTTP.1.1 200 /);
-        }
-        expect(stranger.offered).toBe(2);
-        expect(await node.stop()).toBe(0);
-      });
-
-      test('kvstore cluster runs three nodes, of the version that it began with, and keeps their data', async () => {
-        const place = join(project, 'cluster');
-        mkdirSync(place);
-        const installed = join(project, 'node_modules/kvstore');
-        const program = join(project, 'node_modules/.bin/kvstore');
-        const kvstore = (...words: readonly string[]) => run(place, program, ...words);
-        const KVSTORE_NATS_BIN = String(process.env['KVSTORE_NATS_BIN']);
-        const start = () =>
-          NodeProcess.start({
-            dataDir: place,
-            program: [program, 'cluster', '--nats-port', '0'],
-            env: { PATH, KVSTORE_NATS_BIN },
-          });
-        const file = (): ClusterFile =>
-          JSON.parse(readFileSync(join(place, 'data/cluster.json'), 'utf8')) as ClusterFile;
-        const second = () => file().processes.find(({ name }) => name === 'node-2')!;
-
-        const cluster = await start();
-        expect(cluster.output).toContain('kvstore cluster status (also');
-        const [first, , third] = file().gateways.map(({ http }) => http) as [
-          string,
-          string,
-          string,
-        ];
-        await kvstore('put', 'greeting', 'hello', '--endpoints', first);
-        expect(await kvstore('get', 'greeting', '--endpoints', third)).toBe('hello');
-
-        // Replace the package, as npm does when it installs another version.
-        renameSync(installed, `${installed}-old`);
-        const { pid } = second();
-        process.kill(pid, 'SIGKILL');
-        while (second().pid === pid || second().state !== 'running') await sleep(20);
-        renameSync(`${installed}-old`, installed);
-        expect(await kvstore('cluster', 'wait', 'node-2')).toBe('ready: node-2\n');
-
-        expect(await kvstore('cluster', 'stop', 'node-2')).toBe('node-2 has ended\n');
-        expect(await kvstore('cluster', 'status')).toMatch(/^node-2 .*exited/m);
-        await kvstore('cluster', 'start', 'node-2');
-        expect(await kvstore('cluster', 'wait')).toBe('ready: the cluster\n');
-        expect(await cluster.stop()).toBe(0);
-        expect(file().processes.filter(({ state }) => state === 'running')).toEqual([]);
-
-        const again = await start();
-        expect(await kvstore('get', 'greeting', '--endpoints', again.rest)).toBe('hello');
-        expect(await again.stop()).toBe(0);
-      });
-
-      test('the signal that ends npx, or npm start of the project, stops the node gracefully', async () => {
-        writeFileSync(join(project, 'package.json'), '{ "scripts": { "start": "kvstore start" } }');
-        for (const program of [
-          ['npx', '--no-install', 'kvstore', 'start'] as const,
-          ['npm', 'start'] as const,
-        ]) {
-          const node = await NodeProcess.start({ dataDir: project, program, env: { PATH } });
-          await node.stop();
-          while (!node.output.includes('"stopped"')) await sleep(20);
-        }
-      });
+  describe('the servers', () => {
+    beforeAll(() => {
+      for (const left of ['data', 'cluster'])
+        rmSync(join(project, left), { recursive: true, force: true });
     });
-  }
+
+    test('the package has every service of a cluster', async () => {
+      for (const service of ['consensus', 'storage', 'gateway']) {
+        const help = await run(project, 'node_modules/.bin/kvstore', service, '--help');
+        expect(help).toContain(`Usage: kvstore ${service} [options]`);
+      }
+      expect(
+        await run(project, 'node_modules/.bin/kvstore', 'configure', 'node-1=10.0.0.1'),
+      ).toContain('machines/10.0.0.1');
+    });
+
+    test('the package finds its compression addons', async () => {
+      const code = join(project, 'node_modules/kvstore/dist/package/libs/storage/sqlite/src');
+      const load = `['snappy', 'lz4-napi'].map((name) => typeof require(name).compressSync).join()`;
+      expect(await run(code, 'node', '-p', load)).toBe('function,function\n');
+    });
+
+    test('kvstore start serves, flushes a segment, and stops', async () => {
+      const node = await NodeProcess.start({
+        dataDir: project,
+        program: [join(project, 'node_modules/.bin/kvstore'), 'start'],
+        env: { PATH, KVSTORE_MEMTABLE_SIZE: '1MB' },
+      });
+      const value = 'x'.repeat(300_000);
+      for (let i = 0; i < 8; i++) {
+        const put = await fetch(node.url(`key-${i}`), { method: 'PUT', body: value });
+        expect(put.status).toBe(201);
+      }
+      // Written by a thread that has a file of its own in the package.
+      const segments = join(project, 'data/standalone/storage/g0/segments');
+      while (!existsSync(segments) || readdirSync(segments).length === 0) await sleep(20);
+      expect(await (await fetch(node.url('key-0'))).text()).toBe(value);
+      const counted = await fetch(
+        `${node.rest}/graphql?query=%7B%20keys%20%7B%20totalCount%20%7D%20%7D`,
+      );
+      expect(await counted.json()).toEqual({ data: { keys: { totalCount: 8 } } });
+      for (const path of [
+        'openapi.json',
+        'docs/swagger-ui.css',
+        'docs/swagger-ui-bundle.js',
+        'docs/graphiql.js',
+      ]) {
+        expect([path, (await fetch(`${node.rest}/${path}`)).status]).toEqual([path, 200]);
+      }
+      const command = ['get', 'key-0', '--endpoints', node.rest];
+      expect(await run(project, join(project, 'node_modules/.bin/kvstore'), ...command)).toBe(
+        value,
+      );
+      expect(await node.stop()).toBe(0);
+    });
+
+    test('a client without a certificate is refused, also when it offers its last TLS session', async () => {
+      const authority = Authority.open(join(directory, 'tls'), 'test');
+      const { certFile, keyFile } = authority.ensureCertificate('server', {
+        name: 'server',
+        hosts: ['127.0.0.1'],
+      });
+      const node = await NodeProcess.start({
+        dataDir: project,
+        program: [join(project, 'node_modules/.bin/kvstore'), 'start'],
+        env: {
+          PATH,
+          // The store remembers that it needs credentials, and the other tests have none.
+          KVSTORE_DATA_DIR: join(directory, 'protected'),
+          KVSTORE_TLS_CERT_FILE: certFile,
+          KVSTORE_TLS_KEY_FILE: keyFile,
+          KVSTORE_TLS_CA_FILE: authority.caFile,
+          KVSTORE_TLS_CLIENT_AUTH: 'require_and_verify_client_cert',
+        },
+      });
+      const server = { port: Number(new URL(node.rest).port), ca: authority.cert };
+      const stranger = new ResumingClient(server);
+      const known = new ResumingClient({
+        ...server,
+        ...authority.issue({ name: 'ann', hosts: [] }),
+      });
+      const list = 'GET /api/v1/keys HTTP/1.1\r\nhost: test\r\nconnection: close\r\n\r\n';
+      for (let i = 0; i < 3; i++) {
+        expect(await stranger.exchange(list)).toMatch(/^HTTP.1.1 401 /);
+        expect(await known.exchange(list)).toMatch(/^HTTP.1.1 200 /);
+      }
+      expect(stranger.offered).toBe(2);
+      expect(await node.stop()).toBe(0);
+    });
+
+    test('kvstore cluster runs three nodes, of the version that it began with, and keeps their data', async () => {
+      const place = join(project, 'cluster');
+      mkdirSync(place);
+      const installed = join(project, 'node_modules/kvstore');
+      const program = join(project, 'node_modules/.bin/kvstore');
+      const kvstore = (...words: readonly string[]) => run(place, program, ...words);
+      const KVSTORE_NATS_BIN = String(process.env['KVSTORE_NATS_BIN']);
+      const start = () =>
+        NodeProcess.start({
+          dataDir: place,
+          program: [program, 'cluster', '--nats-port', '0'],
+          env: { PATH, KVSTORE_NATS_BIN },
+        });
+      const file = (): ClusterFile =>
+        JSON.parse(readFileSync(join(place, 'data/cluster.json'), 'utf8')) as ClusterFile;
+      const second = () => file().processes.find(({ name }) => name === 'node-2')!;
+
+      const cluster = await start();
+      expect(cluster.output).toContain('kvstore cluster status (also');
+      const [first, , third] = file().gateways.map(({ http }) => http) as [string, string, string];
+      await kvstore('put', 'greeting', 'hello', '--endpoints', first);
+      expect(await kvstore('get', 'greeting', '--endpoints', third)).toBe('hello');
+
+      // Replace the package, as npm does when it installs another version.
+      renameSync(installed, `${installed}-old`);
+      const { pid } = second();
+      process.kill(pid, 'SIGKILL');
+      while (second().pid === pid || second().state !== 'running') await sleep(20);
+      renameSync(`${installed}-old`, installed);
+      expect(await kvstore('cluster', 'wait', 'node-2')).toBe('ready: node-2\n');
+
+      expect(await kvstore('cluster', 'stop', 'node-2')).toBe('node-2 has ended\n');
+      expect(await kvstore('cluster', 'status')).toMatch(/^node-2 .*exited/m);
+      await kvstore('cluster', 'start', 'node-2');
+      expect(await kvstore('cluster', 'wait')).toBe('ready: the cluster\n');
+      expect(await cluster.stop()).toBe(0);
+      expect(file().processes.filter(({ state }) => state === 'running')).toEqual([]);
+
+      const again = await start();
+      expect(await kvstore('get', 'greeting', '--endpoints', again.rest)).toBe('hello');
+      expect(await again.stop()).toBe(0);
+    });
+
+    test('the signal that ends npx, or npm start of the project, stops the node gracefully', async () => {
+      writeFileSync(join(project, 'package.json'), '{ "scripts": { "start": "kvstore start" } }');
+      for (const program of [
+        ['npx', '--no-install', 'kvstore', 'start'] as const,
+        ['npm', 'start'] as const,
+      ]) {
+        const node = await NodeProcess.start({ dataDir: project, program, env: { PATH } });
+        await node.stop();
+        while (!node.output.includes('"stopped"')) await sleep(20);
+      }
+    });
+  });
 });

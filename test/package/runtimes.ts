@@ -17,7 +17,7 @@ if (process.argv[2] === 'close') await store.close();
 console.log('done');`;
 
 /** The environment variable that names the binary of each runtime. */
-const RUNTIMES = { Bun: 'KV_BUN', 'Node.js 20': 'KV_NODE_20' };
+const RUNTIMES = { Bun: 'KV_BUN', Deno: 'KV_DENO' };
 
 export function testRuntimes(project: string, run: Run): void {
   for (const [name, variable] of Object.entries(RUNTIMES)) {
@@ -26,7 +26,16 @@ export function testRuntimes(project: string, run: Run): void {
     (binary === '' ? test.skip : test)(title, async () => {
       writeFileSync(join(project, 'watch.mjs'), PROGRAM);
       for (const end of ['close', 'leave']) {
-        expect(await run(project, binary, 'watch.mjs', end)).toBe('hello\ndone\n');
+        expect(
+          await run(
+            project,
+            binary,
+            'run',
+            ...(name === 'Deno' ? ['--allow-all'] : []),
+            'watch.mjs',
+            end,
+          ),
+        ).toBe('hello\ndone\n');
       }
     });
   }

@@ -76,7 +76,7 @@ export interface ConnectionOptions {
    * the dispatcher behind it, unless the program has replaced that `fetch`.
    */
   readonly fetch?: Fetch;
-  /** The WebSocket class for watches, on platforms that have none: `import { WebSocket } from 'ws'`. */
+  /** The WebSocket class for watches, such as one with TLS settings of its own. Default: the global one. */
   readonly WebSocket?: WebSocketClass;
   /** Makes a span for each call: `openTelemetry()` of `kvstore/client/opentelemetry`. */
   readonly tracing?: Tracing;
@@ -161,18 +161,10 @@ export class Connection {
 
   /** Created on first use, because accessing the WebSocket class makes Node.js load a whole HTTP client. */
   get #sockets(): SocketPool {
-    if (this.#socketPool !== undefined) return this.#socketPool;
-    const socketClass: WebSocketClass | undefined = this.#socketClass ?? globalThis.WebSocket;
-    if (socketClass === undefined) {
-      const remedy =
-        "use Node.js 22 or later, or pass the client the WebSocket class of the package 'ws'";
-      throw new KvError(
-        'UNIMPLEMENTED',
-        `a watch needs WebSocket, which is not available here: ${remedy}`,
-      );
-    }
-    this.#socketPool = new SocketPool(this.pipeline.transport, socketClass);
-    return this.#socketPool;
+    return (this.#socketPool ??= new SocketPool(
+      this.pipeline.transport,
+      this.#socketClass ?? WebSocket,
+    ));
   }
 
   /** Aborts when the connection closes, which ends its watches. */

@@ -15,7 +15,6 @@ import { delimiter, dirname, join, resolve } from 'node:path';
 import { checkMembers, checkName } from '../src/model/checks.ts';
 import { KvError } from '../src/model/errors.ts';
 import { KvClient } from '../src/kv-client.ts';
-import { FallbackWebSocket } from './bundled/web-socket.ts';
 
 export interface StoreOptions {
   /** Keeps the data in this directory. By default it is in a temporary one, which is removed when the store stops. */
@@ -105,10 +104,7 @@ export async function startStore(options: StoreOptions = {}): Promise<Store> {
   output = '';
   keepProcessAlive(child, 'unref');
 
-  const client = new KvClient(
-    url,
-    'WebSocket' in globalThis ? {} : { WebSocket: FallbackWebSocket },
-  );
+  const client = new KvClient(url);
   const stop = async (): Promise<void> => {
     keepProcessAlive(child, 'ref');
     await client.close();
@@ -129,11 +125,7 @@ function pageOrigin(): readonly string[] {
 
 function environment(): NodeJS.ProcessEnv {
   const inherited = Object.entries(process.env).filter(([name]) => !NOT_INHERITED.test(name));
-  const own = dirname(process.execPath);
-  const others = process.env['PATH'] ?? '/usr/bin:/bin';
-  // An old Node.js must not hide one that can run the store: the launcher would download another.
-  const isOld = Number.parseInt(process.versions.node) < 24;
-  const PATH = (isOld ? [others, own] : [own, others]).join(delimiter);
+  const PATH = [dirname(process.execPath), process.env['PATH'] ?? '/usr/bin:/bin'].join(delimiter);
   return { ...Object.fromEntries(inherited), PATH };
 }
 

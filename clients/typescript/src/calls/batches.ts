@@ -99,8 +99,8 @@ export class Batches<Item extends BatchItem> {
 
   #groupAndSend(all: readonly PendingItem<Item>[]): void {
     if (all.length === 1) return this.#startBatch(all);
-    for (const ofOneToken of groupsOf(all, ({ token }) => token)) {
-      for (const items of groupsOf(ofOneToken, ({ item }) => sharedSettingsOf(item))) {
+    for (const ofOneToken of Map.groupBy(all, ({ token }) => token).values()) {
+      for (const items of Map.groupBy(ofOneToken, ({ item }) => sharedSettingsOf(item)).values()) {
         for (const batch of this.#splitIntoBatches(items)) this.#startBatch(batch);
       }
     }
@@ -182,7 +182,8 @@ export class Batches<Item extends BatchItem> {
         await this.#sendBatch(batch.slice(half));
       } else if (isStoreFull(thrown) && mixesDeletesAndPuts(batch)) {
         // The parts are sent concurrently, because the puts may wait for space until they time out.
-        for (const part of groupsOf(batch, (each) => each.item.freesSpace)) this.#startBatch(part);
+        for (const part of Map.groupBy(batch, (each) => each.item.freesSpace).values())
+          this.#startBatch(part);
       } else {
         for (const { reject } of batch) reject(batch.length === 1 ? thrown : copyOfError(thrown));
       }
@@ -214,18 +215,6 @@ function isRetryable(result: unknown): result is KvError {
 
 function sharedSettingsOf({ scope, options: { timeout, retry } }: BatchItem): string {
   return `${scope} ${String(timeout)} ${retry}`;
-}
-
-/** `Map.groupBy` is not available in Node.js 20. */
-function groupsOf<Item>(all: readonly Item[], keyOf: (item: Item) => unknown): Iterable<Item[]> {
-  const groups = new Map<unknown, Item[]>();
-  for (const item of all) {
-    const key = keyOf(item);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [item]);
-    else group.push(item);
-  }
-  return groups.values();
 }
 
 /** Rejects the aborted items, and returns the rest. */

@@ -20,7 +20,6 @@ import { isThenable } from '../model/checks.ts';
 import type { CallOptions } from '../model/options.ts';
 import { type Interval, intervalOf, isWithin, overlaps, type Range } from '../model/range.ts';
 import { clearTimeout, setTimeout } from '../runtime/clock.ts';
-import { deferred } from '../runtime/deferred.ts';
 import { PendingCalls } from '../runtime/pending-calls.ts';
 import { rethrow } from '../runtime/rethrow.ts';
 import type { RecentWrites } from './recent-writes.ts';
@@ -204,7 +203,7 @@ export class CallOrder {
       recent: undefined,
     };
     this.#pendingByNamespace.set(namespace, pending);
-    const { promise: completion, resolve } = deferred<void>();
+    const { promise: completion, resolve } = Promise.withResolvers<void>();
     const earlier: Completion[] = [];
     // Adds the conflicting calls of one key to `earlier`.
     const waitBehind = ({ lastWrite, reads }: Queue): void => {

@@ -4,7 +4,6 @@ import { KvError } from '../model/errors.ts';
 import type { CallOptions } from '../model/options.ts';
 import { addAbortListener, removeAbortListener } from '../runtime/abort.ts';
 import { clearTimeout, setTimeout } from '../runtime/clock.ts';
-import { deferred } from '../runtime/deferred.ts';
 
 /**
  * The function itself goes on, and its result is ignored. At the timeout, `pendingReads` may reject
@@ -16,7 +15,7 @@ export async function awaitUserFunction<Result>(
   pendingReads?: () => Promise<unknown>,
 ): Promise<Result> {
   if (signal === undefined && timeout === undefined) return pending;
-  const { promise, resolve, reject } = deferred<Result>();
+  const { promise, resolve, reject } = Promise.withResolvers<Result>();
   Promise.resolve(pending).then(resolve, reject);
   const abort = (): void => reject(signal?.reason);
   const giveUp = (): void => {

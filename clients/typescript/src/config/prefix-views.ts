@@ -17,7 +17,6 @@ import type { Entry } from '../model/entry.ts';
 import { KvError } from '../model/errors.ts';
 import type { ListOptions } from '../model/options.ts';
 import { entriesIn, entriesOf, keysIn, pageOfKeys } from '../queries/entries.ts';
-import { deferred } from '../runtime/deferred.ts';
 import { type ConfigState, haveSameRevisions } from './state.ts';
 
 export interface ViewingClient {
@@ -35,7 +34,7 @@ export class PrefixViews {
   readonly #context: CallContext;
   readonly #followed: readonly Followed[];
   readonly #signal: AbortSignal;
-  #changed = deferred<void>();
+  #changed = Promise.withResolvers<void>();
 
   /** The views run until `signal` aborts. `prefixes` is not empty. */
   constructor(
@@ -74,7 +73,7 @@ export class PrefixViews {
 
   /** Resolves when any view has a new snapshot, or the signal aborts. Only the latest call resolves. */
   nextChange(): Promise<void> {
-    this.#changed = deferred();
+    this.#changed = Promise.withResolvers();
     return this.#changed.promise;
   }
 

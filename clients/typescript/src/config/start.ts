@@ -12,7 +12,6 @@ import { withinTime } from '../http/deadline.ts';
 import { checkOptions, invalid } from '../model/checks.ts';
 import { KvError } from '../model/errors.ts';
 import { withAnySignal } from '../runtime/abort.ts';
-import { deferred } from '../runtime/deferred.ts';
 import { rethrow } from '../runtime/rethrow.ts';
 import { ConfigCache } from './cache.ts';
 import { type Config, type ConfigParts, LiveConfig } from './config.ts';
@@ -55,7 +54,7 @@ export async function openConfig<Value>(
   const timeoutMs = context.pipeline.transport.timeoutOf(options);
   const stopping = new AbortController();
   const stop = (): void => stopping.abort();
-  const started = deferred<Config<Value>>();
+  const started = Promise.withResolvers<Config<Value>>();
   withAnySignal([...closing, options.signal, stopping.signal], async (signal) => {
     try {
       signal.throwIfAborted();

@@ -17,7 +17,6 @@ import type { Transport } from '../http/transport.ts';
 import { WaitingCall } from '../http/waiting-call.ts';
 import type { CallOptions } from '../model/options.ts';
 import { clearTimeout, nowMs, setTimeout } from '../runtime/clock.ts';
-import { deferred } from '../runtime/deferred.ts';
 import { rethrow } from '../runtime/rethrow.ts';
 
 /** The keys of one run of a transaction. */
@@ -75,7 +74,7 @@ export class KeyTurns {
     this.end();
     const keys = new Set([...writes, ...reads]);
     const written = new Set(writes);
-    const { promise: ended, resolve } = deferred<void>();
+    const { promise: ended, resolve } = Promise.withResolvers<void>();
     const earlier = [...keys].flatMap((key) => this.#join(key, ended, written.has(key)));
     const started = Promise.all(earlier);
     const leave = (): void => {

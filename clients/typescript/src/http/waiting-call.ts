@@ -3,7 +3,6 @@ import { KvError } from '../model/errors.ts';
 import type { CallOptions } from '../model/options.ts';
 import { addAbortListener, removeAbortListener } from '../runtime/abort.ts';
 import { clearTimeout, nowMs, setTimeout } from '../runtime/clock.ts';
-import { deferred } from '../runtime/deferred.ts';
 
 /** What a waiting call needs of the transport. */
 export interface Progress {
@@ -12,7 +11,7 @@ export interface Progress {
 }
 
 export class WaitingCall<Result> {
-  readonly #outcome = deferred<Result>();
+  readonly #outcome = Promise.withResolvers<Result>();
   readonly result = this.#outcome.promise;
   readonly #transport: Progress;
   readonly #options: CallOptions;

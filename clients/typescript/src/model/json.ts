@@ -65,7 +65,7 @@ function rawJsonFor(integer: bigint | string): (text: string) => unknown {
   const { rawJSON } = JSON as { readonly rawJSON?: (text: string) => unknown };
   if (rawJSON !== undefined) return rawJSON;
   throw invalid(
-    `the integer ${describeValue(String(integer))} needs JSON.rawJSON, as in Node.js 22 or later: upgrade, or use entry.text() and patch()`,
+    `the integer ${describeValue(String(integer))} needs JSON.rawJSON, which this runtime lacks: upgrade it, or use entry.text() and patch()`,
   );
 }
 
@@ -106,7 +106,7 @@ const MANY_DIGITS = new RegExp('\\d'.repeat(16));
 const LONG_INTEGERS = /(?:^|[\s,:[])(-?\d{16,})(?![\d.eE])/g;
 
 /**
- * `JSON.parse`, with exact integers, and a workaround for a bug of Node.js 24 to 26.10: a member name
+ * `JSON.parse`, with exact integers, and a workaround for a bug of some versions of V8: a member name
  * that contains an escape may be replaced with a name from previously parsed text (nodejs/node#63785).
  */
 export function fromJson(text: string): unknown {

@@ -2,7 +2,6 @@
  * A server tells its callers apart by their async context, as with `AsyncLocalStorage`. Timers and
  * socket events that several callers share run in the context of an arbitrary one of them.
  */
-import { deferred } from './deferred.ts';
 
 /** Whether this is a web page or a React Native app, where one person is logged in at a time. */
 export function isPage(): boolean {
@@ -22,7 +21,7 @@ export function inCurrentContext<Result>(
   let start: () => void;
   let result: Promise<Result>;
   const prepareNextRun = (): void => {
-    const { promise, resolve } = deferred<void>();
+    const { promise, resolve } = Promise.withResolvers<void>();
     start = resolve;
     result = promise.then(() => {
       prepareNextRun();

@@ -1,6 +1,5 @@
 /** Tracks unfinished calls, so that `close` can wait for them. */
 import { clearTimeout, setTimeout } from './clock.ts';
-import { deferred } from './deferred.ts';
 
 export class PendingCalls {
   readonly #calls = new Set<Promise<unknown>>();
@@ -13,7 +12,7 @@ export class PendingCalls {
 
   /** Resolves when the calls made until now have ended, or after `limitMs`. */
   async settled(limitMs?: number): Promise<void> {
-    const { promise: late, resolve } = deferred<void>();
+    const { promise: late, resolve } = Promise.withResolvers<void>();
     const timer = limitMs === undefined ? undefined : setTimeout(resolve, limitMs);
     await Promise.race([Promise.allSettled(this.#calls), late]);
     clearTimeout(timer);

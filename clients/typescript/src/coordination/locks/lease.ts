@@ -20,7 +20,6 @@ import { KvError } from '../../model/errors.ts';
 import { CALL_RULES, type CallOptions, callOptionsOf } from '../../model/options.ts';
 import { addAbortListener, removeAbortListener } from '../../runtime/abort.ts';
 import { clearTimeout, nowMs, setTimeout } from '../../runtime/clock.ts';
-import { deferred } from '../../runtime/deferred.ts';
 import { rethrow } from '../../runtime/rethrow.ts';
 import { sleep, unref } from '../../runtime/timer.ts';
 import { warnOnce } from '../../runtime/warnings.ts';
@@ -210,7 +209,7 @@ export class Lease implements AsyncDisposable {
    * gateway has accepted the subscription.
    */
   #renewThroughSocket({ subscriber, namespace }: LeaseClient): Promise<void> {
-    const firstSubscribed = deferred<void>();
+    const firstSubscribed = Promise.withResolvers<void>();
     const onProgress = (): void => {
       this.#renewAtMs = nowMs() + this.#ttlMs * BY_GATEWAY.silence;
       this.#extendTo(nowMs() + this.#ttlMs * BY_GATEWAY.left);

@@ -1,9 +1,8 @@
 /** Wakes one waiting loop. A ring while nobody waits ends the next wait. */
 import { clearTimeout, setImmediate, setTimeout } from '../../runtime/clock.ts';
-import { deferred } from '../../runtime/deferred.ts';
 
 export class Alarm {
-  #rung = deferred<void>();
+  #rung = Promise.withResolvers<void>();
 
   readonly ring = (): void => this.#rung.resolve();
 
@@ -13,6 +12,6 @@ export class Alarm {
     await this.#rung.promise;
     clearTimeout(timer);
     await new Promise<void>((resolve) => (setImmediate ?? setTimeout)(() => resolve()));
-    this.#rung = deferred();
+    this.#rung = Promise.withResolvers();
   }
 }

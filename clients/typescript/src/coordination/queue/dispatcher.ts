@@ -7,7 +7,6 @@ import { millisecondsOf } from '../../model/duration.ts';
 import { KvError } from '../../model/errors.ts';
 import { addAbortListener, removeAbortListener } from '../../runtime/abort.ts';
 import { nowMs } from '../../runtime/clock.ts';
-import { deferred } from '../../runtime/deferred.ts';
 import { checkOnlyOnRequest, type Lock } from '../locks/lock.ts';
 import { OutageBackoff } from '../outages.ts';
 import type { Alarm } from './alarm.ts';
@@ -78,7 +77,7 @@ export class Dispatcher {
       settings.onError(error);
     };
     const listener = { onChange, onError };
-    const { promise: started, resolve, reject } = deferred<void>();
+    const { promise: started, resolve, reject } = Promise.withResolvers<void>();
     this.#roster.start(host.kv, layout.workers, this.#lock.signal, listener).then(resolve, reject);
     if (stopping.aborted) return;
     addAbortListener(stopping, resolve);

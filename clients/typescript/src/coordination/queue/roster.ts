@@ -1,6 +1,5 @@
 /** Follows the locks of a queue's workers, to learn when one has died. */
 import { mergedBatches } from '../../live/watch/watch.ts';
-import { deferred } from '../../runtime/deferred.ts';
 import { rethrow } from '../../runtime/rethrow.ts';
 import type { HostClient } from '../host.ts';
 import { OutageBackoff } from '../outages.ts';
@@ -19,7 +18,7 @@ export interface Place {
 
 export class Roster {
   readonly #workers = new Set<string>();
-  readonly #ready = deferred<void>();
+  readonly #ready = Promise.withResolvers<void>();
   #hasStarted = false;
 
   get size(): number {

@@ -3,7 +3,6 @@
  * queue, and it goes on under a new name.
  */
 import { checkFunction } from '../../model/checks.ts';
-import { deferred } from '../../runtime/deferred.ts';
 import { randomId } from '../../runtime/random-id.ts';
 import type { Host } from '../host.ts';
 import type { Lock } from '../locks/lock.ts';
@@ -20,7 +19,7 @@ const NAME_BYTES = 8;
 
 export class QueueWorker implements AsyncDisposable {
   readonly #stop = new AbortController();
-  readonly #started = deferred<void>();
+  readonly #started = Promise.withResolvers<void>();
   readonly #stopped: Promise<void>;
 
   /** Rejects if the store refuses the worker. If the store is down, the worker keeps trying. */

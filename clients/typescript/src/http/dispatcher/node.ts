@@ -35,16 +35,7 @@ export interface DispatchHandler {
   onError(error: Error): void;
 }
 
-/** The message of the channel `undici:client:connected`. */
-export interface Connected {
-  readonly connectParams: { readonly host: string };
-  readonly socket: { once(event: 'error', listener: () => void): void; destroy(): void };
-}
-
 interface Modules {
-  readonly diagnostics_channel: {
-    subscribe(name: 'undici:client:connected', listener: (message: Connected) => void): void;
-  };
   readonly buffer: { readonly Buffer: { concat(parts: readonly Uint8Array[]): Bytes } };
   readonly zlib: {
     gunzip(bytes: Uint8Array, done: (error: Error | null, result: Bytes) => void): void;

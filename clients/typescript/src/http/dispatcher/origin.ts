@@ -12,7 +12,6 @@ import type { WireRequest } from '../wire.ts';
 import { Exchange, type ExchangeListener } from './exchange.ts';
 import type { Dispatcher } from './node.ts';
 import { lendRealImmediate } from './real-immediate.ts';
-import { keepTlsAlerts } from './tls-alerts.ts';
 
 const PROBE = { method: 'GET', path: '/livez', headers: {} };
 const PROBE_MS = 1_000;
@@ -32,9 +31,7 @@ export class Origin {
   #needsProbe = false;
 
   constructor(baseUrl: string, defaultHeaders: WireRequest['headers']) {
-    const { origin, host, protocol } = new URL(baseUrl);
-    if (protocol === 'https:') keepTlsAlerts(host);
-    this.#origin = origin;
+    this.#origin = new URL(baseUrl).origin;
     this.#pathPrefix = baseUrl.slice(this.#origin.length);
     this.#defaultHeaders = defaultHeaders;
   }

@@ -5,7 +5,6 @@
  */
 import { invalid } from '../../model/checks.ts';
 import { KvError, type KvErrorCode } from '../../model/errors.ts';
-import { deferred } from '../../runtime/deferred.ts';
 import type { ViewSource } from '../view/source.ts';
 import { cachedView } from '../view/view-cache.ts';
 import type { View } from '../view/view.ts';
@@ -70,7 +69,7 @@ function subscriptionSource(client: SubscribingClient, request: Payload): ViewSo
     // The result of a query with a limit is small, and the changes of an outage may not be.
     const skipsHistory = limitOf(request) !== undefined;
     const view = new LiveView();
-    const ended = deferred<void>();
+    const ended = Promise.withResolvers<void>();
     let hasSnapshot = false;
     const receive = ({ data, errors }: Result): void => {
       if (errors?.length) throw errorOf(errors);

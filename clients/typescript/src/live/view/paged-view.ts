@@ -4,7 +4,6 @@
  */
 import { checkFunction, rule } from '../../model/checks.ts';
 import { inCurrentContext } from '../../runtime/async-context.ts';
-import { deferred } from '../../runtime/deferred.ts';
 import { canonicalText } from './canonical-text.ts';
 import { compareEntries } from './entry-order.ts';
 import { outlastingRebuilds } from './index-rebuilds.ts';
@@ -24,7 +23,6 @@ interface OwnView<Item> {
 const PARTS = {
   canonicalText,
   compareEntries,
-  deferred,
   inCurrentContext,
   outlastingRebuilds,
 };

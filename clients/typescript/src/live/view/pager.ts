@@ -12,7 +12,6 @@
  *      is ignored from then on.
  */
 import type { inCurrentContext } from '../../runtime/async-context.ts';
-import type { deferred } from '../../runtime/deferred.ts';
 import type { canonicalText } from './canonical-text.ts';
 import type { compareEntries, Ordered } from './entry-order.ts';
 import type { outlastingRebuilds } from './index-rebuilds.ts';
@@ -25,7 +24,6 @@ import type { ViewQuery, ViewSource, ViewState } from './source.ts';
 export interface PagerParts {
   readonly canonicalText: typeof canonicalText;
   readonly compareEntries: typeof compareEntries;
-  readonly deferred: typeof deferred;
   readonly inCurrentContext: typeof inCurrentContext;
   readonly outlastingRebuilds: typeof outlastingRebuilds;
 }
@@ -112,7 +110,7 @@ export class Pager<Item> {
   readonly #watchGrowing: ViewSource<Item> = async (publish, signal, setConnected) => {
     signal.throwIfAborted();
     this.#forgetPositions();
-    const ended = this.#parts.deferred<void>();
+    const ended = Promise.withResolvers<void>();
     let current: AbortController | undefined;
     let isOver = false;
     const openWatch = (isRepeat = false): void => {

@@ -22,7 +22,6 @@
  */
 import { KvError } from '../../model/errors.ts';
 import type { JsonPage } from '../../model/page.ts';
-import { deferred } from '../../runtime/deferred.ts';
 import { timeField } from '../../model/read-time.ts';
 import { type Chunk, EventQueue } from './event-queue.ts';
 import { bytesOf, eventOf, type JsonEvent } from './events.ts';
@@ -49,7 +48,7 @@ export class WatchFeed {
   onConnection: ((isConnected: boolean) => void) | undefined;
   /** If true, a live query begins each attempt with a snapshot. */
   skipsHistory = false;
-  readonly #ready = deferred<number>();
+  readonly #ready = Promise.withResolvers<number>();
   readonly #subscriber: Subscriber;
   readonly #onFailure: (error: unknown) => void;
   readonly #subscription: Subscription;
