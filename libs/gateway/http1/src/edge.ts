@@ -128,6 +128,9 @@ export class Http1Edge implements ConnectionOwner {
 
   #tick(): void {
     const nowMs = performance.now();
-    for (const connection of this.#connections) connection.tick(nowMs);
+    // Read what has arrived first, so that a long turn of this thread does not count against a peer.
+    setImmediate(() => {
+      for (const connection of this.#connections) connection.tick(nowMs);
+    });
   }
 }

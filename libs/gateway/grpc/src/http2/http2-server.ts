@@ -120,8 +120,11 @@ export class Http2Server implements SessionOwner {
 
   #tick(): void {
     const nowMs = performance.now();
-    for (const session of this.#sessions) session.tick(nowMs);
-    this.#onTick();
+    // Read what has arrived first, so that a long turn of this thread does not count against a peer.
+    setImmediate(() => {
+      for (const session of this.#sessions) session.tick(nowMs);
+      this.#onTick();
+    });
   }
 
   #destroySessions(): void {

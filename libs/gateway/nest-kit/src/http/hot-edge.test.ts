@@ -266,6 +266,19 @@ describe('time', () => {
     expect((await received).received).toMatch(/"body":""}$/);
   });
 
+  test('a request that arrives during a long turn of the server is served', async () => {
+    await start({ limits: { timeoutCheckMs: 1 } });
+    const received = collect(socket);
+    socket.write(get('a'));
+    await once(socket, 'data');
+    socket.write(LAST);
+    // Make the next check due, and let an hour pass.
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);
+    const clock = jest.spyOn(performance, 'now').mockReturnValue(performance.now() + 3_600_000);
+    const talk = await received.finally(() => clock.mockRestore());
+    expect(targets(talk)).toEqual(['a', 'last']);
+  });
+
   test('a slow request does not count as idle time', async () => {
     await start({
       limits: { keepAliveTimeoutMs: 1, timeoutCheckMs: 1 },
