@@ -13,7 +13,7 @@ import { MetricRegistry } from '@kvstore/metrics';
 import { REQUEST_ID_HEADER, requestIdOf, senderHeadOf, writeProblem } from '@kvstore/nest-kit';
 import { AllowedHosts, HealthRegistry, type ServiceStart } from '@kvstore/process';
 import { readTokens, TokenAuthenticator } from '@kvstore/service';
-import { crashIfInvariant } from '@kvstore/std';
+import { crashIfInvariant, LISTEN_BACKLOG } from '@kvstore/std';
 import { GatewayTls } from './tls/gateway-tls.ts';
 
 export interface WaitingServerHandlers {
@@ -111,7 +111,7 @@ export class WaitingServer {
       else secure.accept(socket);
     });
     try {
-      await once(this.#tcpServer.listen(config.httpPort, config.host), 'listening');
+      await once(this.#tcpServer.listen(config.httpPort, config.host, LISTEN_BACKLOG), 'listening');
     } catch (error) {
       throw listenError(error, 'http_port', config.host, config.httpPort);
     }

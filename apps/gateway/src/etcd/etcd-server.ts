@@ -23,6 +23,7 @@ import { RpcServer } from '@kvstore/grpc';
 import { listenError } from '@kvstore/lifecycle';
 import { rarely } from '@kvstore/lifecycle/logs';
 import type { Service } from '@kvstore/service';
+import { LISTEN_BACKLOG } from '@kvstore/std';
 import type { Protocol } from '@kvstore/tls';
 import type { EtcdOptions, GatewayOptions } from '../gateway-options.ts';
 import { HealthService } from '../grpc/health.ts';
@@ -137,7 +138,7 @@ export class EtcdServer {
   /** Resolves with the port. Throws `StartError`. */
   async listen(host: string): Promise<number> {
     try {
-      await once(this.#http.listen(this.#port, host), 'listening');
+      await once(this.#http.listen(this.#port, host, LISTEN_BACKLOG), 'listening');
     } catch (error) {
       throw listenError(error, 'etcd_port', host, this.#port);
     }

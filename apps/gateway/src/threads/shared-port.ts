@@ -11,6 +11,7 @@ import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { httpLimits } from '@kvstore/nest-kit';
 import { ConnectionRoom } from '@kvstore/process';
+import { LISTEN_BACKLOG } from '@kvstore/std';
 import { ConnectionCounts } from './connection-counts.ts';
 import type { PortName } from './ports.ts';
 
@@ -74,7 +75,7 @@ export class SharedPort {
 
   async #bind(host: string, port: number): Promise<AddressInfo> {
     const server = createServer({ pauseOnConnect: true }, (socket) => this.#dispatch(socket));
-    await once(server.listen(port, host), 'listening');
+    await once(server.listen(port, host, LISTEN_BACKLOG), 'listening');
     this.#servers.push(server);
     return server.address() as AddressInfo;
   }

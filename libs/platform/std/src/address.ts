@@ -3,6 +3,12 @@
  * URL, the percent sign of its zone (`fe80::1%eth0`) is escaped (RFC 6874).
  */
 
+/**
+ * How many connections may wait to be accepted on a port for clients. The system lowers it to its
+ * own limit. With Node's default of 511, the kernel delays or resets the connections of a burst.
+ */
+export const LISTEN_BACKLOG = 65_535;
+
 /** Formats an address for a gRPC target or a log line: `127.0.0.1:9090`, `[::1]:9090`. */
 export function hostPort(host: string, port: number): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`;

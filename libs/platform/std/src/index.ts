@@ -7,6 +7,7 @@ export {
   hostPort,
   httpOrigin,
   isLoopback,
+  LISTEN_BACKLOG,
   parseHostPort,
   parseHttpOrigin,
   reachableHost,

@@ -6,7 +6,7 @@
  */
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { crash } from '@kvstore/std';
+import { crash, LISTEN_BACKLOG } from '@kvstore/std';
 import type { RequestHandler } from './connection.ts';
 import { HTTP2_LIMITS, type Http2Limits } from './limits.ts';
 import { Http2Session, type SessionOwner } from './session.ts';
@@ -60,7 +60,7 @@ export class Http2Server implements SessionOwner {
     this.#server.on('connection', onConnection);
     await new Promise<void>((resolve, reject) => {
       this.#server.once('error', reject);
-      this.#server.listen(port, host, () => {
+      this.#server.listen(port, host, LISTEN_BACKLOG, () => {
         this.#server.off('error', reject);
         resolve();
       });

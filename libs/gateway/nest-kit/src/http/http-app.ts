@@ -18,7 +18,7 @@ import type { INestApplicationContext } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { FastifyAdapter, type NestFastifyApplication } from '@nestjs/platform-fastify';
 import { type Failure, failure, FailureException } from '@kvstore/contract';
-import { assert, type Share } from '@kvstore/std';
+import { assert, LISTEN_BACKLOG, type Share } from '@kvstore/std';
 import type { ControlTransport } from '../control/control-transport.ts';
 import { type KvLogger, rarely } from '@kvstore/lifecycle/logs';
 import { listenError } from '@kvstore/lifecycle';
@@ -174,7 +174,7 @@ export class HttpApp {
   async listen(host: string, port: number): Promise<number> {
     assert(this.#app !== undefined, 'the application must start before it listens');
     try {
-      await this.#app.listen(port, host);
+      await this.#app.listen({ port, host, backlog: LISTEN_BACKLOG });
     } catch (error) {
       throw listenError(error, 'http_port', host, port);
     }
