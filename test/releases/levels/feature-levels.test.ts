@@ -28,6 +28,8 @@ import {
   type Condition,
   CREATION_INDEX_LEVEL,
   DECIMAL_COMPARE_LEVEL,
+  PACKED_UPLOADS_LEVEL,
+  RANGE_SCANS_LEVEL,
   decodeRecord,
   decodeResult,
   type DefinitionChange,
@@ -579,7 +581,10 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       const [count, bytes] = pick<[number, number]>([1, 3], [1, 3], [2, 200_000]);
       const value = {
         value: new Uint8Array(0),
-        uploaded: { chunks: { upload, count, bytes: count * bytes }, checksum: 7 },
+        uploaded:
+          level >= PACKED_UPLOADS_LEVEL && random.below(2) === 0
+            ? { chunks: { upload, count: 0, bytes: 2 }, checksum: 7, offset: pick(1, 2) }
+            : { chunks: { upload, count, bytes: count * bytes }, checksum: 7 },
       };
       const flat = {
         kind: 'put',
@@ -647,6 +652,10 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
     const key = (n: number) => encodeUtf8(`f/${n}`);
     const range = { key: key(0), end: pick(key(2), new Uint8Array(0)) };
     const readAt = Math.max(0, machine.revision - pick(-1_000, 0, 0, 50));
+    const scanOf = () => ({
+      at: { revision: revision(readAt), logTime: logTimeMs(stampMs - HOUR_MS) },
+      summaries: [{ count: random.below(2), newer: 0, newest: revision(1) }],
+    });
     const deletes = Array.from({ length: pick(0, 1, 1, 600) }, (_, n) => key(n + 1));
     return {
       kind: 'transaction',
@@ -654,6 +663,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       namespace: 'replaced',
       ...NOT_ONCE,
       ranges: [{ ...range, revision: readAt, count: random.below(2) }],
+      scan: level >= RANGE_SCANS_LEVEL ? pick(undefined, scanOf()) : undefined,
       compares: [],
       success: [
         { kind: 'put', key: key(0), ...content },

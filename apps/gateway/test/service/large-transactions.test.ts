@@ -33,6 +33,26 @@ test('128 values of 12 KiB are one revision, and a listing has them all', async 
   expect(entries.map((entry) => entry.omitted_bytes)).toEqual(Array.from({ length: 128 }));
 });
 
+test('1,000 values of 1 KiB share one upload', async () => {
+  const writes = jest.spyOn(client, 'write');
+  expect(await transact(many(1_000, 1))).toMatchObject({ kind: 'nested', revision: 1 });
+  expect(writes.mock.calls.filter(([{ kind }]) => kind === 'upload-begin')).toHaveLength(1);
+  writes.mockRestore();
+});
+
+test('values that the answer omits are not read', async () => {
+  await kv.put('a', 'v'.repeat(300_000), { tags: { t: 'u' } });
+  const gets = Array.from({ length: 1_000 }, () => ({ type: 'get', key: 'a' }) as const);
+  const reads = jest.spyOn(client, 'get');
+  const operations = [{ type: 'put', key: 'b', value: '' } as const, ...gets];
+  const { results = [] } = await kv.call('Transaction', { operations });
+  expect(reads.mock.calls.length).toBeLessThan(64);
+  reads.mockRestore();
+  expect(results.at(-1)?.entry).toMatchObject({ omitted_bytes: 300_000, tags: { t: 'u' } });
+  // The gateway has read this value before it knew that the answer was full.
+  expect(results.at(-1)).toEqual(results[20]);
+});
+
 test('a large value has a key that is not UTF-8, in a nested list', async () => {
   const put = nestedPut(Uint8Array.of(0xff, 0), json('a', 700));
   expect(
@@ -82,7 +102,11 @@ test('the uploads of a refused transaction are discarded', async () => {
 test.each<[string, () => readonly NestedOperation[], RegExp]>([
   ['a value above 16 MiB', () => many(1, 16 * KIB), /the limit is 16777216/],
   ['too many bytes in small values', () => many(16, 300), /more than 4194304 bytes/],
-  ['too many values to upload', () => many(1_000, 1), /The limit is 360448/],
+  [
+    'too many bytes in keys',
+    () => Array.from({ length: 1_000 }, (_, n) => nestedPut(`${n}`.padEnd(400), json('a', 1))),
+    /The limit is 360448/,
+  ],
 ])('%s: refused before anything is sent', async (_, operations, detail) => {
   client.lastWrite = undefined;
   expect(await transact(operations())).toMatchObject({

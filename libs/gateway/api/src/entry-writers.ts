@@ -157,11 +157,14 @@ function putJsonNumbers(view: DataView, start: number, record: EntryRecord): num
 function putJsonEnd(
   view: DataView,
   start: number,
-  checksum: number,
+  checksum: number | undefined,
   lease: number | undefined,
 ): number {
-  let at = putHex(view, putLiteral(view, start, CHECKSUM), checksum);
-  view.setUint8(at++, QUOTE);
+  let at = start;
+  if (checksum !== undefined) {
+    at = putHex(view, putLiteral(view, start, CHECKSUM), checksum);
+    view.setUint8(at++, QUOTE);
+  }
   if (lease !== undefined) at = putInt(view, putLiteral(view, at, LEASE), lease);
   return putLiteral(view, at, END);
 }
@@ -196,7 +199,8 @@ export function writeEntryFields(
   writer.commit(putNumberFields(writer.reserve(PROTO_NUMBERS_BYTES_MAX), writer.length, record));
   if (contentEncoding !== undefined) writer.text(Field.contentEncoding, contentEncoding);
   const checksum = checksumOf(record, value);
-  writer.commit(putChecksumField(writer.reserve(NAME_BYTES_MAX), writer.length, checksum));
+  if (checksum !== undefined)
+    writer.commit(putChecksumField(writer.reserve(NAME_BYTES_MAX), writer.length, checksum));
   if (lease !== undefined) writer.entryInt(Field.lease, lease);
   if (chunks !== undefined) writer.entryInt(Field.omittedBytes, chunks.bytes);
 }
@@ -252,9 +256,10 @@ function writeProtoKey(writer: ProtoWriter, key: EntryKey): ProtoWriter {
     : writer.textFromBytes(Field.key, key.bytes, key.from, key.to);
 }
 
-/** The CRC-32C of the whole value, as a signed 32-bit integer. */
-function checksumOf(record: EntryRecord, value: Uint8Array): number {
-  return (record.chunks === undefined ? crc32c(value) : (record.checksum ?? 0)) | 0;
+/** The CRC-32C of the whole value, as a signed 32-bit integer. An omitted value may have none. */
+function checksumOf(record: EntryRecord, value: Uint8Array): number | undefined {
+  if (record.chunks === undefined) return crc32c(value) | 0;
+  return record.checksum === undefined ? undefined : record.checksum | 0;
 }
 
 function tagsOf({ tags }: EntryRecord): Readonly<Record<string, string>> {

@@ -46,7 +46,9 @@
  *   33. A flat transaction has up to 4,096 operations, and conditions on ranges.
  *   34. A revision has an author, and may have a message. All members answer term queries and early
  *       reads. Commit 74470262.
- *   35. A transaction compares a value as a number.
+ *   35. A transaction compares a value as a number, and reads at most 32 MiB to compare values.
+ *       It brings the scan of its ranges, and may pack its values into one upload. A storage
+ *       answers queries for the outline of a key.
  */
 export const FEATURE_LEVEL = 35;
 
@@ -61,7 +63,7 @@ export const LEVEL_FLOOR = 34;
  * The build fails until a new level has its line.
  */
 export const LEVEL_FEATURES = {
-  35: 'comparisons of a value as a number',
+  35: 'comparisons of a value as a number, and transactions with thousands of values',
 } satisfies Record<number, string> &
   Record<Exclude<typeof FEATURE_LEVEL, typeof LEVEL_FLOOR>, string>;
 
@@ -83,6 +85,10 @@ export const JSON_COUNTERS_LEVEL = 32;
 export const FOLDER_TRANSACTIONS_LEVEL = 33;
 export const AUTHORS_LEVEL = 34;
 export const DECIMAL_COMPARE_LEVEL = 35;
+export const BOUNDED_COMPARES_LEVEL = 35;
+export const RANGE_SCANS_LEVEL = 35;
+export const PACKED_UPLOADS_LEVEL = 35;
+export const OUTLINES_LEVEL = 35;
 
 /** The level of the first release, which cannot open data of a higher level. */
 export const FIRST_RELEASE_LEVEL = 1;

@@ -62,7 +62,7 @@ export type { UploadChunkCommand } from './commands/upload-chunk.ts';
 export type { UploadDiscardCommand } from './commands/upload-discard.ts';
 export type { WriteType } from './commands/write-type.ts';
 export type { Condition, Tag, Write } from './commands/write.ts';
-export { type Compare, comparedLength, comparisonHolds } from './keys/compare.ts';
+export { type Compare, comparedLength, comparisonHolds, holdsByLength } from './keys/compare.ts';
 export { DECIMAL_BYTES_MAX, decimalOf } from './keys/decimal.ts';
 export { firstFailed } from './keys/conditions.ts';
 export type { DefinitionKind, RestorePause } from './features/definition-kind.ts';
@@ -355,9 +355,17 @@ export { WORK_LIMIT_MAX, WORK_LIMIT_MIN, type WorkLimit, workLimitFor } from './
 export { STEP_WORK_BUDGET, type WorkMeter, type WorkObserver } from './work/work-meter.ts';
 export { workLimitText } from './work/work-refusals.ts';
 export { SMALL_TRANSACTION_MAX } from './commands/transaction.ts';
+export { type RangeScan, rangeScanBytes } from './transactions/range-scan.ts';
 export {
+  countKey,
+  emptySummary,
   failureOfRange,
   type RangeCondition,
   type RangeSummary,
 } from './transactions/range-condition.ts';
-export { FOLDER_TRANSACTIONS_LEVEL } from './feature-level.ts';
+export {
+  FOLDER_TRANSACTIONS_LEVEL,
+  OUTLINES_LEVEL,
+  PACKED_UPLOADS_LEVEL,
+  RANGE_SCANS_LEVEL,
+} from './feature-level.ts';

@@ -39,6 +39,13 @@ const large = (bytes: number): Fields => ({
 const fitting = (detail: unknown): number =>
   LIMIT - (Number(/has (\d+) bytes/.exec(String(detail))?.[1]) - LIMIT);
 
+const smallValue = (n: number, mark: string): string =>
+  `${n}${n === 300 ? mark : ''}`.padEnd(900, 'v');
+const withSmallValues = (mark: string): Fields => ({
+  operations: Array.from({ length: 1_000 }, (_, n) => put(`k${n}`, smallValue(n, mark))),
+  idempotency_key: 'x',
+});
+
 const MEDIUM = 'm'.repeat(200 * 1_024);
 const withLargeValues = (last: string): Fields => ({
   operations: [put('a', LARGE), put('b', `${LARGE}${last}`), put('c', MEDIUM), put('d', MEDIUM)],
@@ -323,6 +330,18 @@ export const transaction: OperationCases = {
           ],
         },
       },
+    ],
+    'a thousand values of 900 bytes are written in one revision, and once': [
+      { ask: withSmallValues('!'), reply: { succeeded: true, revision: 1 } },
+      { ask: withSmallValues('!'), reply: { succeeded: true, revision: 1 } },
+      { ask: withSmallValues('?'), reply: 'IDEMPOTENCY_CONFLICT' },
+      {
+        ask: { operations: [0, 300, 999].map((n) => ({ type: 'GET', key: `k${n}` })) },
+        reply: { results: [0, 300, 999].map((n) => ({ entry: { value: smallValue(n, '!') } })) },
+      },
+    ],
+    'ranges of more than 500,000 keys are refused': [
+      { ask: ifUnchanged(0, 500_001), reply: 'INVALID_ARGUMENT', says: /names 500001 keys/ },
     ],
     'a large value is not written if a condition fails': [
       {

@@ -8,7 +8,10 @@
  */
 import type { GetRequest } from '@kvstore/cluster-client';
 import { type Failure, isFailure, Limits } from '@kvstore/contract';
+import { keyAttributesQuery, OUTLINES_LEVEL } from '@kvstore/state-machine';
+import type { Revision } from '@kvstore/std';
 import type { Found } from '../kv/kv-api.ts';
+import { keyNotFound } from '../kv/rejection.ts';
 import { type ShownEntry, withoutValue } from '../operations/entry.ts';
 import type { Handler, HandlerName, OperationContext } from '../operations/operation.ts';
 import type { TimeLeft } from '../operations/time-left.ts';
@@ -83,9 +86,34 @@ export class EntryReads {
     return this.#get(request, () => this.#tooLarge);
   }
 
-  /** Omits each value beyond the limit. */
-  getOrOmit(request: GetRequest): Promise<ShownRead | Failure> {
+  /** Omits each value beyond the limit. Once that is reached, no further value is read. */
+  getOrOmit(request: GetRequest & { readonly atRevision: Revision }): Promise<ShownRead | Failure> {
+    const isFull = this.#valueBytes > Limits.answerBytesMax;
+    if (isFull && this.#context.kv.featureLevel >= OUTLINES_LEVEL) return this.#outline(request);
     return this.#get(request, ({ entry }) => this.#reserve(withoutValue(entry)));
+  }
+
+  async #outline({
+    namespace,
+    key,
+    atRevision,
+    ...options
+  }: GetRequest & { readonly atRevision: Revision }): Promise<ShownRead | Failure> {
+    const query = keyAttributesQuery(
+      namespace,
+      key,
+      { revision: atRevision, logTime: undefined },
+      'outline',
+    );
+    const timeoutMs = Math.max(this.#time.ms, 1);
+    const answer = await this.#context.client.query(
+      query,
+      { ...options, replacesGet: true },
+      timeoutMs,
+    );
+    if (isFailure(answer)) return answer;
+    const entry = answer.result.entries[0]?.record;
+    return entry === undefined ? keyNotFound(answer.revision) : this.#reserve(entry);
   }
 
   async #reserve(entry: ShownEntry): Promise<ShownRead | Failure> {

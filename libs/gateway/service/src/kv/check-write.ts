@@ -20,7 +20,9 @@ import {
   invalidPatch,
   type Operation,
   flattenBranch,
+  rangeScanBytes,
   type TransactionCommand,
+  UPLOADED_BYTES,
   type WriteRequest,
 } from '@kvstore/state-machine';
 import { ByteWriter, decodeUtf8 } from '@kvstore/std';
@@ -184,10 +186,16 @@ function checkTransactionSize(request: TransactionRequest): Failure | undefined 
   const { transactionBytesMax: bytesMax } = Limits;
   // Try a cheap upper bound first, to avoid encoding the transaction.
   if (commandBytesMax(request) <= bytesMax) return undefined;
-  const length = encodedBytesOf(request);
+  const length = transactionBytesOf(request);
   if (length <= bytesMax) return undefined;
-  const detail = `The transaction has ${length} bytes when encoded, not counting its large values. The limit is ${bytesMax}.`;
+  const detail = `The transaction has ${length} bytes when encoded, where the value of a put counts for at most ${UPLOADED_BYTES}. The limit is ${bytesMax}. Send fewer operations at a time.`;
   return failure('VALUE_TOO_LARGE', detail);
+}
+
+/** The encoded size, with room for the scan that is added to a transaction with ranges. */
+export function transactionBytesOf(request: TransactionRequest): number {
+  const ranges = request.kind === 'transaction' ? request.ranges : undefined;
+  return encodedBytesOf(request) + rangeScanBytes(ranges ?? []);
 }
 
 export function encodedBytesOf(request: WriteRequest): number {

@@ -112,6 +112,8 @@ export function failureOfRejection(outcome: Rejected, { mayDelete = true } = {})
         `Nothing was changed: ${outcome.detail}. Try again when the index is ready.`,
         { retryAfterMs: RETRY_AFTER_MS },
       );
+    case RejectCode.scanOutdated:
+      return failure('UNAVAILABLE', `Nothing was changed: ${outcome.detail}. Try again.`);
     case RejectCode.notIndexable:
       return failure(
         'INVALID_ARGUMENT',

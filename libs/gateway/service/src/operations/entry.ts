@@ -12,11 +12,11 @@ export interface ShownEntry extends Omit<KvEntry, 'chunks'> {
   readonly chunks?: { readonly bytes: number };
 }
 
-/** Shows a value that the answer has no room for like a large one: by its size and checksum. */
+/** Shows a value that the answer has no room for like a large one: by its size. */
 export function withoutValue(entry: KvEntry): ShownEntry {
   const { value } = entry;
   if (value.length === 0) return entry;
-  return { ...entry, value: NO_BYTES, chunks: { bytes: value.length }, checksum: crc32c(value) };
+  return { ...entry, value: NO_BYTES, chunks: { bytes: value.length } };
 }
 
 /**
@@ -42,14 +42,15 @@ export function entryOf(namespace: string, key: string, entry: ShownEntry): Draf
     updated_at: entry.updatedAt,
     expires_at: entry.expiresAt,
     tags: tagsOf(entry),
-    checksum: storedChecksumOf(entry),
+    checksum: storedChecksumOf(entry) || undefined,
     lease: entry.lease,
   };
 }
 
-/** Does not read the chunks of a large value, because its record stores the checksum. */
-export function storedChecksumOf({ value, chunks, checksum = 0 }: ShownEntry): string {
-  return chunks === undefined ? checksumOf(value) : formatChecksum(checksum);
+/** The record of a large value stores its checksum. Any other value that is omitted has none. */
+export function storedChecksumOf({ value, chunks, checksum }: ShownEntry): string {
+  if (chunks === undefined) return checksumOf(value);
+  return checksum === undefined ? '' : formatChecksum(checksum);
 }
 
 export function checksumOf(value: Uint8Array): string {

@@ -14,14 +14,19 @@ import {
   type UploadReference,
   UPLOADED_BYTES,
 } from '@kvstore/state-machine';
-import { checkWrite, encodedBytesOf, type TransactionRequest } from '../kv/check-write.ts';
+import { crc32c } from '@kvstore/std';
+import { checkWrite, transactionBytesOf, type TransactionRequest } from '../kv/check-write.ts';
 import { valueTooLarge } from '../kv/kv-input.ts';
 import { shouldDiscardUploads, stage, type StagedUpload, type UploadContext } from './upload.ts';
 import { inOnePart } from './value-parts.ts';
 
 type Put = NestedPut | Extract<Operation, { readonly kind: 'put' }>;
 
-const UPLOADS_MAX = 512;
+/**
+ * Up to this many values are uploaded one by one, so that each counts for the quotas of its own
+ * key. More would use up the store's limit on unfinished uploads, so the small ones are packed.
+ */
+const SEPARATE_UPLOADS_MAX = 512;
 /** The number of values that are uploaded concurrently. */
 const PARALLEL_UPLOADS = 4;
 /** The size of the upload count field, which is encoded only if a transaction has uploads. */
@@ -59,9 +64,9 @@ function withSmallerPuts(
   chosen: Put[],
 ): readonly Put[] | Failure {
   let excessBytes =
-    encodedBytesOf(draftOf(request, chosen)) + UPLOAD_COUNT_BYTES - Limits.transactionBytesMax;
+    transactionBytesOf(draftOf(request, chosen)) + UPLOAD_COUNT_BYTES - Limits.transactionBytesMax;
   let joinedBytes = 0;
-  for (const put of puts.slice(chosen.length, UPLOADS_MAX)) {
+  for (const put of puts.slice(chosen.length)) {
     // In the command, a reference of `UPLOADED_BYTES` replaces the value.
     const savedBytes = put.value.length - UPLOADED_BYTES;
     if (excessBytes <= 0 || savedBytes <= 0) break;
@@ -89,24 +94,30 @@ export async function transactWithUploads<Request extends TransactionRequest, Do
   send: (request: Request) => Promise<Done | Failure>,
 ): Promise<Done | Failure> {
   const { namespace, principal, idempotencyKey } = request;
-  const finishedUploads = new Map<Put, StagedUpload>();
-  const remaining = [...puts];
+  const finishedUploads: StagedUpload[] = [];
+  const references = new Map<Put, UploadReference>();
+  const remaining = uploadGroups(puts);
   let uploadFailure: Failure | undefined;
-  // Uploads the next value. Returns false if none is left, or an earlier upload has failed.
+  // Uploads the next group. Returns false if none is left, or an earlier upload has failed.
   const uploadNext = async (): Promise<boolean> => {
-    const put = remaining.shift();
-    if (put === undefined || uploadFailure !== undefined) return false;
-    const { key, value } = put;
+    const group = remaining.shift();
+    if (group === undefined || uploadFailure !== undefined) return false;
+    const { key, value: firstValue } = group[0] as Put;
+    const value = group.length === 1 ? firstValue : Buffer.concat(group.map((put) => put.value));
     const target = {
       namespace,
       principal,
       key,
       conditions: [],
-      isFollowUp: finishedUploads.size > 0,
+      isFollowUp: finishedUploads.length > 0,
     };
     const result = await stage(context, target, inOnePart(value), value.length).catch(failureOf);
-    if (isFailure(result)) uploadFailure ??= result;
-    else finishedUploads.set(put, result);
+    if (isFailure(result)) {
+      uploadFailure ??= result;
+      return false;
+    }
+    finishedUploads.push(result);
+    for (const [put, reference] of referencesTo(result, group)) references.set(put, reference);
     return true;
   };
   const uploadRemaining = async (): Promise<void> => {
@@ -118,14 +129,32 @@ export async function transactWithUploads<Request extends TransactionRequest, Do
   await Promise.all(Array.from({ length: PARALLEL_UPLOADS }, uploadRemaining));
   const transactionResult =
     uploadFailure === undefined
-      ? await send({ ...withUploads(request, finishedUploads), isFollowUp: hasUploads })
+      ? await send({ ...withUploads(request, references), isFollowUp: hasUploads })
       : asNotWritten(uploadFailure);
   // Discard the uploads if the transaction may have ended without using them: it has definitely
   // failed, or its outcome may be that of an earlier request with the same idempotency key.
   if (shouldDiscardUploads(transactionResult, idempotencyKey)) {
-    for (const { discard } of finishedUploads.values()) discard();
+    for (const { discard } of finishedUploads) discard();
   }
   return transactionResult;
+}
+
+/** The puts of a group share one upload. */
+function uploadGroups(puts: readonly Put[]): (readonly Put[])[] {
+  const isPacked = ({ value }: Put): boolean =>
+    puts.length > SEPARATE_UPLOADS_MAX && value.length <= Limits.inlineBytesMax;
+  return [...Map.groupBy(puts, (put) => (isPacked(put) ? 'packed' : put)).values()];
+}
+
+function referencesTo(upload: StagedUpload, group: readonly Put[]): [Put, UploadReference][] {
+  if (group.length === 1) return [[group[0] as Put, upload]];
+  let end = 0;
+  return group.map((put) => {
+    const chunks = { upload: upload.chunks.upload, count: 0, bytes: put.value.length };
+    const offset = end;
+    end += chunks.bytes;
+    return [put, { chunks, checksum: crc32c(put.value), offset }];
+  });
 }
 
 function failureOf(error: unknown): Failure {
@@ -170,9 +199,13 @@ function withUploads<Request extends TransactionRequest>(
     if (each.kind !== 'put') return each;
     const upload = uploads.get(each);
     if (upload === undefined) return each;
-    const { chunks, checksum } = upload;
+    const { chunks, checksum, offset } = upload;
     // `whole` keeps the full value in the gateway, which validates it against schemas.
-    return { ...each, value: EMPTY_VALUE, uploaded: { chunks, checksum, whole: each.value } };
+    return {
+      ...each,
+      value: EMPTY_VALUE,
+      uploaded: { chunks, checksum, offset, whole: each.value },
+    };
   };
   const rewrittenOperationsOf = (
     branch: Record<'success' | 'failure', readonly AnyOperation[]>,

@@ -2,7 +2,7 @@ import { encodeUtf8 } from '@kvstore/std';
 import { FOLDER_TRANSACTIONS_LEVEL, JSON_COUNTERS_LEVEL } from '../feature-level.ts';
 import type { Compare } from '../keys/compare.ts';
 import { put, TestMachine } from '../machine.test-support.ts';
-import type { TransactionOutcome } from '../outcomes/outcome.ts';
+import { RejectCode, type TransactionOutcome } from '../outcomes/outcome.ts';
 import { decodeRecord } from '../records/stored-record.ts';
 import { checkStore } from '../store-check.test-support.ts';
 import type { Operation } from '../transactions/operation.ts';
@@ -201,6 +201,27 @@ test('a retry with the same idempotency key is answered alike', () => {
   const more = { idempotencyKey: 'x', digest: 7, success: [add('n', 1)] };
   expect(run(more)).toEqual(run(more));
   expect(machine.text('n')).toBe('1');
+});
+
+describe('4,096 comparisons with a large value', () => {
+  const many = (...how: [target: string, relation: string, operand: string]) =>
+    transaction({ compares: Array.from({ length: 4_096 }, () => compare('a', ...how)) });
+
+  beforeEach(() => void machine.run([put('a', '7'.repeat(300_000))]));
+
+  test.each([
+    ['decimal', 'greater', false],
+    ['value', 'equal', false],
+    ['value', 'not-equal', true],
+  ])('do not read it if its length decides: %s %s', (target, relation, succeeded) => {
+    expect(machine.run([many(target, relation, '5')])).toMatchObject([{ succeeded }]);
+  });
+
+  test('are refused once they have read 32 MiB', () => {
+    expect(machine.run([many('value', 'greater', '5')])).toMatchObject([
+      { code: RejectCode.tooManyKeys, detail: expect.stringContaining('32 MiB') },
+    ]);
+  });
 });
 
 describe('a condition on a range', () => {

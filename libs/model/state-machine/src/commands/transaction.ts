@@ -7,6 +7,7 @@
  *   3. The comparisons, the operations for success, and the operations for failure. Each of these
  *      three lists begins with a u16 count.
  *   4. From feature level 33 on, such a list of conditions on ranges (`range-condition.ts`).
+ *   5. From feature level 35 on, if there are ranges, their scan (`range-scan.ts`).
  *
  * A comparison is a key (after its u16 length), a u8 target, a u8 relation, and an operand. If the
  * target is the key's value, the operand is bytes (after their u32 length), and otherwise a u64.
@@ -14,7 +15,11 @@
  */
 import { invalidContent, invalidKey, invalidTtl } from '../command-validity.ts';
 import { compareLevel, readCompare, writeCompare } from '../keys/compare.ts';
-import { FOLDER_TRANSACTIONS_LEVEL, TRANSACTION_UPLOADS_LEVEL } from '../feature-level.ts';
+import {
+  FOLDER_TRANSACTIONS_LEVEL,
+  RANGE_SCANS_LEVEL,
+  TRANSACTION_UPLOADS_LEVEL,
+} from '../feature-level.ts';
 import { NestedLimits } from '../nested/branch.ts';
 import { invalidSpan } from '../nested/nested-transaction.ts';
 import { earlierWrites } from '../transactions/earlier-writes.ts';
@@ -40,8 +45,10 @@ import {
   readRangeCondition,
   writeRangeCondition,
 } from '../transactions/range-condition.ts';
+import { rangeScanBytes, readRangeScan, writeRangeScan } from '../transactions/range-scan.ts';
 import {
   invalidUploads,
+  levelOfUploads,
   UPLOADED_BYTES,
   UploadReader,
   writeUploadIds,
@@ -74,20 +81,22 @@ export interface TransactionCommand extends Write, FlatTransaction {
 export const transaction: WriteType<TransactionCommand> = {
   number: COMMAND_NUMBER,
   requiredLevel(request) {
-    const { ranges, compares, success, failure } = request;
+    const { ranges, scan, compares, success, failure } = request;
+    if (scan !== undefined) return RANGE_SCANS_LEVEL;
     const isLarge = ranges !== undefined || sizeOf(request) > SMALL_TRANSACTION_MAX;
     let level = isLarge
       ? FOLDER_TRANSACTIONS_LEVEL
       : Math.max(levelOfOperations(success), levelOfOperations(failure));
     for (const each of compares) level = Math.max(level, compareLevel(each));
-    return level;
+    const uploads = uploadsOf(success, failure);
+    return uploads === undefined ? level : Math.max(level, levelOfUploads(uploads));
   },
   // Returns one upper bound for both the encoded command and its outcome. So each comparison and
   // operation counts with its size in the command or in the outcome, whichever is larger.
   bytesMax({ ranges = [], compares, success, failure }) {
     // Begin with the fields that every write has. A transaction has no key or conditions of its
     // own.
-    let bytes = keyWriteBytesMax(NO_KEY, []);
+    let bytes = keyWriteBytesMax(NO_KEY, []) + rangeScanBytes(ranges);
     for (const { key, end } of ranges) bytes += RANGE_CONDITION_BYTES + key.length + end.length;
     for (const { key, operand } of compares) {
       const operandBytes = typeof operand === 'number' ? 0 : operand.length;
@@ -109,7 +118,7 @@ export const transaction: WriteType<TransactionCommand> = {
     }
     return bytes + Math.min(recordsBytes, TOTAL_RECORD_BYTES_MAX);
   },
-  encode(writer, { idempotencyKey, ranges = [], compares, success, failure }, level) {
+  encode(writer, { idempotencyKey, ranges = [], scan, compares, success, failure }, level) {
     writeIdempotencyKey(writer, idempotencyKey);
     if (level >= TRANSACTION_UPLOADS_LEVEL)
       writeUploadIds(writer, uploadsOf(success, failure) ?? []);
@@ -120,10 +129,12 @@ export const transaction: WriteType<TransactionCommand> = {
     if (level < FOLDER_TRANSACTIONS_LEVEL) return;
     writer.u16(ranges.length);
     for (const each of ranges) writeRangeCondition(writer, each);
+    if (level >= RANGE_SCANS_LEVEL && ranges.length > 0) writeRangeScan(writer, scan);
   },
   decode(reader, { principal, namespace }, level) {
     const idempotencyKey = readIdempotencyKey(reader);
-    const uploads = level >= TRANSACTION_UPLOADS_LEVEL ? new UploadReader(reader) : undefined;
+    const uploads =
+      level >= TRANSACTION_UPLOADS_LEVEL ? new UploadReader(reader, level) : undefined;
     const start = reader.offset;
     const compares = reader.list(reader.u16(), () => readCompare(reader, level));
     const read = (): Operation => readOperation(reader, level, uploads);
@@ -136,6 +147,8 @@ export const transaction: WriteType<TransactionCommand> = {
     // A digest of the bytes read since `start`. If the idempotency key is used again, the digest
     // tells a retry from a different request.
     const digest = requestDigest(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey });
+    const scan =
+      level >= RANGE_SCANS_LEVEL && ranges ? readRangeScan(reader, rangeCount) : undefined;
     const kind = 'transaction';
     return {
       kind,
@@ -144,6 +157,7 @@ export const transaction: WriteType<TransactionCommand> = {
       idempotencyKey,
       digest,
       ranges,
+      scan,
       compares,
       success,
       failure,

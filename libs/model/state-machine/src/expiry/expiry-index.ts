@@ -71,14 +71,17 @@ export class ExpiryIndex {
 
   /**
    * Up to `limit` entries that are due at or before `now`, earliest first. The caller owns them.
+   * With `after`, only those that are due later than that.
    */
-  dueItems(now: number, limit: number): readonly ExpiryItem[] {
-    if (this.#earliestDueAt > now) return [];
+  dueItems(now: number, limit: number, after?: number): readonly ExpiryItem[] {
+    if (this.#earliestDueAt > now || (after !== undefined && after >= now)) return [];
     // `#earliestDueAt` may have been only a lower bound. Make it exact, and check again.
     this.#findFirst();
     if (this.#earliestDueAt > now) return [];
     const items: ExpiryItem[] = [];
-    const bounds = { from: this.#firstKey, to: expiryFrom(now + 1, this.#table) };
+    const skipsEarliest = after !== undefined && after >= this.#earliestDueAt;
+    const from = skipsEarliest ? expiryFrom(after + 1, this.#table) : this.#firstKey;
+    const bounds = { from, to: expiryFrom(now + 1, this.#table) };
     for (const { key } of this.#store.scan(bounds)) {
       items.push(decodeExpiryKey(key.slice()));
       if (items.length === limit) break;

@@ -59,6 +59,17 @@ export function comparedLength({ target, operand }: Compare): number {
   return (target === 'decimal' ? DECIMAL_BYTES_MAX : operand.length) + 1;
 }
 
+/** Decides a comparison without reading the value, if its length is known and enough for that. */
+export function holdsByLength(
+  { relation, target, operand }: Compare,
+  valueLength: number | undefined,
+): boolean | undefined {
+  if (typeof operand === 'number' || valueLength === undefined) return undefined;
+  if (target === 'decimal') return valueLength > DECIMAL_BYTES_MAX ? false : undefined;
+  const isOrdering = relation === 'less' || relation === 'greater';
+  return isOrdering || valueLength === operand.length ? undefined : relation === 'not-equal';
+}
+
 /**
  * `valueOf` is called only to compare the value of an existing key. It may return only the beginning
  * of a long value, but at least `length` bytes.

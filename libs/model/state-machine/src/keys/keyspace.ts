@@ -34,7 +34,15 @@
  *   6. The chunks of a live version are stored, and those of older versions down to the watermark.
  *   7. A key's derived data, such as index rows, changes in the same revision as the key.
  */
-import { assert, type ClassOf, type LogTimeMs, type Revision, sharesPrefix } from '@kvstore/std';
+import {
+  assert,
+  type ClassOf,
+  compareBytes,
+  equalBytes,
+  type LogTimeMs,
+  type Revision,
+  sharesPrefix,
+} from '@kvstore/std';
 import { createRevisionAfter } from '../commands/content.ts';
 import { AccessRules } from '../access-rules.ts';
 import { Attributor, identityOfChange } from '../authors/change-value.ts';
@@ -48,7 +56,7 @@ import { ExpiryKind } from '../expiry/expiry-keys.ts';
 import { LIVE_SCANS_LEVEL } from '../feature-level.ts';
 import { keyGrowthOf, type KeyMetering, type LoadedKey, type NewValue } from './key-change.ts';
 import type { KeyspaceFeatures } from './keyspace-hooks.ts';
-import { LazyRecord } from '../records/lazy-record.ts';
+import { LazyRecord, lookUpLive } from '../records/lazy-record.ts';
 import type { LeaseTable } from '../leases/lease-table.ts';
 import { after } from '../expiry/log-time.ts';
 import {
@@ -69,6 +77,7 @@ import {
 import type { DeletedOutcome, PutOutcome } from '../outcomes/outcome.ts';
 import { CountCache } from '../queries/count-cache.ts';
 import { KeyWalk } from '../queries/key-walk.ts';
+import type { ReadPoint } from '../queries/read-point.ts';
 import { RangeSurveys } from '../queries/range-surveys.ts';
 import { Slice } from '../queries/slice.ts';
 import { Retention } from '../history/retention.ts';
@@ -90,7 +99,7 @@ import {
 import type { SystemState } from '../system-state.ts';
 import { UploadTable } from '../uploads/upload-table.ts';
 import { leasedKeyRemovalWork } from '../work/change-work.ts';
-import { PAIR_WORK, readWork } from '../work/prices.ts';
+import { LOOKUP_WORK, PAIR_WORK, readWork } from '../work/prices.ts';
 import { WorkMeter } from '../work/work-meter.ts';
 
 export type ReadResult =
@@ -104,7 +113,7 @@ export type ReadResult =
 
 const NOT_FOUND: ReadResult = { kind: 'not-found' };
 const FUTURE: ReadResult = { kind: 'future' };
-/** The maximum number of changes that `mayHaveChanged` reads. */
+/** The maximum number of changes that `mayHaveChanged` and `keysChangedSince` read. */
 const CHANGES_READ_MAX = 50_000;
 /**
  * A `LoadedKey` keeps its record only up to this size. A record is a view that keeps its whole
@@ -472,18 +481,58 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
    * cannot be checked: the revision is compacted or in the future, or too many changes follow it.
    */
   mayHaveChanged(namespace: string, since: Revision): boolean {
-    if (since < this.#state.watermark || since > this.#state.revision) return true;
-    // The change list holds identities, which lack the first byte (`Space.versions`) of a version
-    // key.
-    const prefix = namespacePrefix(namespace).subarray(1);
-    const bounds = { from: changeKey((since + 1) as Revision, 0), to: CHANGES_END };
+    if (!this.#hasHistorySince(since)) return true;
+    const isInNamespace = identityFilter(namespace);
     let changesLeft = CHANGES_READ_MAX;
-    for (const { value } of this.#store.scan(bounds)) {
-      const identity = identityOfChange(value);
-      if (changesLeft === 0 || sharesPrefix(identity, prefix, prefix.length)) return true;
+    for (const identity of this.#identitiesChangedSince(since)) {
+      if (changesLeft === 0 || isInNamespace(identity)) return true;
       changesLeft -= 1;
     }
     return false;
+  }
+
+  /**
+   * The keys of the namespace that have changed or expired after a read point, in order. Undefined
+   * in the cases that `mayHaveChanged` cannot check.
+   */
+  keysChangedSince(namespace: string, { revision, logTime }: ReadPoint): Uint8Array[] | undefined {
+    if (!this.#hasHistorySince(revision)) return undefined;
+    const isInNamespace = identityFilter(namespace);
+    const due = this.#expiryIndex.dueItems(this.logTime, CHANGES_READ_MAX + 1, logTime);
+    this.work.spend(due.length * PAIR_WORK);
+    let changesLeft = CHANGES_READ_MAX - due.length;
+    if (changesLeft < 0) return undefined;
+    const keys = due
+      .filter(({ kind, id }) => kind === ExpiryKind.key && isInNamespace(id))
+      .map(({ id }) => decodeIdentity(id).key);
+    for (const identity of this.#identitiesChangedSince(revision)) {
+      if (changesLeft-- === 0) return undefined;
+      this.work.spend(PAIR_WORK);
+      if (isInNamespace(identity)) keys.push(decodeIdentity(identity).key);
+    }
+    return keys
+      .sort(compareBytes)
+      .filter((key, index) => index === 0 || !equalBytes(key, keys[index - 1] as Uint8Array));
+  }
+
+  /** Undefined if the key does not exist at a readable point, or has expired there. Reads no value. */
+  modRevisionAt(namespace: string, key: Uint8Array, at: ReadPoint): Revision | undefined {
+    this.work.spend(LOOKUP_WORK);
+    const record = lookUpLive(
+      this.#store,
+      this.#versionKeyOf({ namespace, key }, at.revision),
+      at.logTime,
+    );
+    return record && readModRevision(record.head);
+  }
+
+  #hasHistorySince(revision: Revision): boolean {
+    return revision >= this.#state.watermark && revision <= this.#state.revision;
+  }
+
+  *#identitiesChangedSince(since: Revision): Iterable<Uint8Array> {
+    const bounds = { from: changeKey((since + 1) as Revision, 0), to: CHANGES_END };
+    for (const { value } of this.#store.scan(bounds)) yield identityOfChange(value);
   }
 
   /**
@@ -656,6 +705,13 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     if (from !== undefined) this.#expiryIndex.remove(from, ExpiryKind.key, identity);
     if (to !== undefined) this.#expiryIndex.insert(to, ExpiryKind.key, identity);
   }
+}
+
+/** Tests whether an identity belongs to the namespace. */
+function identityFilter(namespace: string): (identity: Uint8Array) => boolean {
+  // An identity lacks the first byte (`Space.versions`) of a version key.
+  const prefix = namespacePrefix(namespace).subarray(1);
+  return (identity) => sharesPrefix(identity, prefix, prefix.length);
 }
 
 export interface StoredKey {

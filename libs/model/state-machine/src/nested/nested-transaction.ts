@@ -24,6 +24,7 @@ import type { Write } from '../commands/write.ts';
 import { NESTED_TRANSACTIONS_LEVEL } from '../feature-level.ts';
 import {
   invalidUploads,
+  levelOfUploads,
   UPLOADED_BYTES,
   UploadReader,
   writeUploadIds,
@@ -53,7 +54,8 @@ export interface NestedTransactionCommand extends Write, Branch {
 
 export const nestedTransaction: WriteType<NestedTransactionCommand> = {
   number: COMMAND_NUMBER,
-  requiredLevel: () => NESTED_TRANSACTIONS_LEVEL,
+  requiredLevel: (request) =>
+    Math.max(NESTED_TRANSACTIONS_LEVEL, levelOfUploads(uploadsOf(flattenBranch(request).leaves))),
   bytesMax(request) {
     const { compares, leaves, nestedBranchCount } = flattenBranch(request);
     // The outermost transaction is a branch too.
@@ -75,9 +77,9 @@ export const nestedTransaction: WriteType<NestedTransactionCommand> = {
     writeUploadIds(writer, uploadsOf(flattenBranch(request).leaves));
     writeBranch(writer, request);
   },
-  decode(reader, { principal, namespace }) {
+  decode(reader, { principal, namespace }, level) {
     const idempotencyKey = readIdempotencyKey(reader);
-    const uploads = new UploadReader(reader);
+    const uploads = new UploadReader(reader, level);
     const start = reader.offset;
     const { compares, success, failure } = readBranch(reader, uploads);
     uploads.end();

@@ -63,7 +63,7 @@ export const RejectCode = {
   futureRevision: 27,
   /** A nested transaction would change a key twice. */
   duplicateKey: 28,
-  /** The ranges of a nested transaction are too large. */
+  /** The ranges of a transaction, or the values that it compares, are too large. */
   tooManyKeys: 29,
   /** The target of a patch cannot be read as JSON. */
   notJson: 30,
@@ -90,6 +90,8 @@ export const RejectCode = {
   leaseWorkLimit: 36,
   /** A folder would grow beyond its quota. Not stored under an idempotency key. */
   folderQuotaExceeded: 37,
+  /** Too much has changed since the ranges were scanned. Not stored under an idempotency key. */
+  scanOutdated: 38,
 } as const;
 export type RejectCode = (typeof RejectCode)[keyof typeof RejectCode];
 
@@ -109,6 +111,7 @@ export const TRANSIENT_REFUSALS: ReadonlySet<RejectCode> = new Set([
   RejectCode.deferred,
   RejectCode.workLimit,
   RejectCode.leaseWorkLimit,
+  RejectCode.scanOutdated,
 ]);
 
 /** Attributes of a key after a write. */

@@ -27,7 +27,7 @@ import {
 } from '@kvstore/std';
 import { isKey, isNamespace } from '../command-validity.ts';
 import type { TrackedStore } from '../dead-ranges/tracked-store.ts';
-import { lookUpRecord } from '../records/lazy-record.ts';
+import { type LazyRecord, lookUpLive } from '../records/lazy-record.ts';
 import {
   copyUserKey,
   namespaceEnd,
@@ -36,7 +36,7 @@ import {
   setRevision,
   userKeyOf,
 } from '../keys/ordered-keys.ts';
-import { readExpiresAt, withoutContent } from '../records/stored-record.ts';
+import { withoutContent } from '../records/stored-record.ts';
 import type { CountCache } from './count-cache.ts';
 import { ItemWriter } from './item-writer.ts';
 import { KeyWalk } from './key-walk.ts';
@@ -64,7 +64,8 @@ export interface RangeQuery {
   /**
    * Selects the data returned for each key. `entries` gives the whole entry. `attributes` gives an
    * entry with an empty value, and without content type and tags. `keys` gives the key with its
-   * revision and version. `count` gives only the number of keys.
+   * revision and version. `count` gives only the number of keys. From `OUTLINES_LEVEL` on, `outline`
+   * gives an entry with only the size of its value (`outlineOf`).
    */
   readonly give: RangeProjection;
   /**
@@ -99,9 +100,15 @@ export interface RangeSource extends QueryableState {
   readonly countCache: CountCache;
 }
 
-export type RangeProjection = 'entries' | 'keys' | 'count' | 'attributes';
+export type RangeProjection = 'entries' | 'keys' | 'count' | 'attributes' | 'outline';
 
-const PROJECTIONS: readonly RangeProjection[] = ['entries', 'keys', 'count', 'attributes'];
+const PROJECTIONS: readonly RangeProjection[] = [
+  'entries',
+  'keys',
+  'count',
+  'attributes',
+  'outline',
+];
 /** The bytes that an item takes in addition to its key and record. */
 const ITEM_BYTES = 19;
 const COUNTS_REST_BIT = 0x80;
@@ -149,7 +156,7 @@ export function readRangeQuery(reader: ByteReader): RangeQuery {
 function projectionOf(code: number): RangeProjection {
   const give = PROJECTIONS[code];
   if (give === undefined)
-    throw new DecodeError('a range gives entries, keys, attributes or a count');
+    throw new DecodeError('a range gives entries, keys, attributes, outlines or a count');
   return give;
 }
 
@@ -210,6 +217,7 @@ export function keyAttributesQuery(
   namespace: string,
   key: Uint8Array,
   at: ReadPoint | undefined,
+  give: 'attributes' | 'outline' = 'attributes',
 ): RangeQuery {
   return {
     kind: 'range',
@@ -218,7 +226,7 @@ export function keyAttributesQuery(
     from: key,
     to: keyAfter(key),
     reverse: false,
-    give: 'attributes',
+    give,
     delimiter: undefined,
     limit: 1,
     bytesMax: RESULT_BYTES_MAX,
@@ -237,7 +245,7 @@ export function asksForOneKey({
   resumeAt,
 }: RangeQuery): boolean {
   return (
-    give === 'attributes' &&
+    (give === 'attributes' || give === 'outline') &&
     to?.length === from.length + 1 &&
     to.at(-1) === 0 &&
     sharesPrefix(to, from, from.length) &&
@@ -332,11 +340,9 @@ class RangePage {
     const { revision, logTime } = this.#readPoint;
     const versionKey = newestVersionKey(this.#query.namespace, key);
     setRevision(versionKey, revision);
-    const found = lookUpRecord(store, versionKey);
-    if (found?.isValue !== true) return;
-    const hasExpired = logTime !== undefined && (readExpiresAt(found.head) ?? Infinity) <= logTime;
-    if (hasExpired) return;
-    const record = withoutContent(found.head);
+    const found = lookUpLive(store, versionKey, logTime);
+    if (found === undefined) return;
+    const record = this.#query.give === 'outline' ? found.outline : withoutContent(found.head);
     this.#itemWriter.writeEntry(key, key.length, record, 0, record.length);
     this.#count = this.#itemCount = 1;
   }
@@ -414,8 +420,11 @@ class RangePage {
     } else if (give === 'entries') {
       if (!this.#tryReserveItem(keyLength + recordLength)) return false;
       items.writeEntry(key, keyLength, walk.wholeBytes, recordOffset, recordLength);
-    } else if (give === 'attributes') {
-      const record = withoutContent(walk.headBytes.subarray(recordOffset));
+    } else if (give === 'attributes' || give === 'outline') {
+      const record =
+        give === 'outline'
+          ? (walk.record as LazyRecord).outline
+          : withoutContent(walk.headBytes.subarray(recordOffset));
       if (!this.#tryReserveItem(keyLength + record.length)) return false;
       items.writeEntry(key, keyLength, record, 0, record.length);
     } else {

@@ -11,8 +11,13 @@ import type { OrderedStore, PairView, SeparatedValue } from '../keys/ordered-sto
 import {
   coversAttributes,
   decodeRecord,
+  outlineOf,
+  readExpiresAt,
+  isChunked,
   isValueRecord,
   readTagBytes,
+  readValueLength,
+  trailerOffset,
   type ValueRecord,
 } from './stored-record.ts';
 
@@ -47,6 +52,15 @@ export class LazyRecord {
     const trailer = this.#unloaded?.trailer;
     const known = trailer && readTagBytes(head, trailer, this.length);
     return known ?? tagBytesOf((decodeRecord(this.whole) as ValueRecord).tags);
+  }
+
+  /** The record without its value (`outlineOf`). It must not be a tombstone. */
+  get outline(): Uint8Array {
+    const { head } = this;
+    if (isChunked(head) || readValueLength(head) === 0) return this.whole;
+    const trailer = this.#unloaded?.trailer;
+    const isEnough = trailer?.length === this.length - trailerOffset(head);
+    return outlineOf(head, isEnough ? trailer : this.whole.subarray(trailerOffset(head)));
   }
 
   get whole(): Uint8Array {
@@ -85,4 +99,16 @@ export function recordOfPair(pair: PairView): LazyRecord {
 export function lookUpRecord(store: OrderedStore, versionKey: Uint8Array): LazyRecord | undefined {
   const version = lookUpVersion(store, versionKey);
   return version && new LazyRecord(version);
+}
+
+/** Like `lookUpRecord`, but finds neither a tombstone nor a value that has expired by `logTime`. */
+export function lookUpLive(
+  store: OrderedStore,
+  versionKey: Uint8Array,
+  logTime: number | undefined,
+): LazyRecord | undefined {
+  const record = lookUpRecord(store, versionKey);
+  if (record?.isValue !== true) return undefined;
+  const hasExpired = logTime !== undefined && (readExpiresAt(record.head) ?? Infinity) <= logTime;
+  return hasExpired ? undefined : record;
 }

@@ -4,6 +4,7 @@ import { LazyRecord } from './lazy-record.ts';
 import { KEY_RULES } from '../keys/ordered-keys.ts';
 import {
   coversAttributes,
+  decodeRecord,
   encodeValueRecord,
   readLiveVersion,
   readValueLength,
@@ -62,20 +63,41 @@ test.each([
   ['a small value in chunks', { ...CHUNKED, chunks: { upload: 5, count: 1, bytes: 9 } }, true],
 ])('the size of the tags is exact for a record with %s', (_, attributes, needsWhole) => {
   const fields = { ...PLAIN, ...attributes };
-  const record = encodeValueRecord(fields);
-  const { headerBytes, bytesMax } = KEY_RULES.valueTrailers;
-  let wasLoaded = false;
-  const { tagBytes } = new LazyRecord({
-    head: record.slice(0, KEY_RULES.valueHeads.bytes),
-    trailer: record.slice(headerBytes + readValueLength(record)).slice(0, bytesMax),
-    length: record.length,
-    load() {
-      wasLoaded = true;
-      return record;
-    },
-  });
-  expect({ tagBytes, wasLoaded }).toEqual({
+  const { record, wasLoaded } = inValueFile(encodeValueRecord(fields));
+  expect({ tagBytes: record.tagBytes, wasLoaded: wasLoaded() }).toEqual({
     tagBytes: tagBytesOf(fields.tags),
     wasLoaded: needsWhole,
   });
 });
+
+test.each([
+  ['short tags', { tags: [{ name: 'a', value: 'b' }] }, false],
+  ['attributes', { tags: [], lease: 12, leaseAlias: 7n, contentEncoding: 'zstd' }, false],
+  ['tags beyond its trailer', {}, true],
+  ['attributes beyond its head', { tags: [], contentEncoding: 'x'.repeat(40) }, true],
+])('the outline of a record with %s lacks only the value', (_, attributes, needsWhole) => {
+  const fields = { ...PLAIN, ...attributes };
+  const { record, wasLoaded } = inValueFile(encodeValueRecord(fields));
+  expect(decodeRecord(record.outline)).toEqual({
+    kind: 'value',
+    ...fields,
+    value: new Uint8Array(0),
+    chunks: { upload: 0, count: 0, bytes: 2_000 },
+  });
+  expect(wasLoaded()).toBe(needsWhole);
+});
+
+function inValueFile(whole: Uint8Array) {
+  const { headerBytes, bytesMax } = KEY_RULES.valueTrailers;
+  let wasLoaded = false;
+  const record = new LazyRecord({
+    head: whole.slice(0, KEY_RULES.valueHeads.bytes),
+    trailer: whole.slice(headerBytes + readValueLength(whole)).slice(0, bytesMax),
+    length: whole.length,
+    load() {
+      wasLoaded = true;
+      return whole;
+    },
+  });
+  return { record, wasLoaded: () => wasLoaded };
+}

@@ -183,17 +183,45 @@ export function readTagBytes(
   trailer: Uint8Array,
   recordLength: number,
 ): number | undefined {
-  const isExtended = head[0] === RecordKind.extended;
-  if (isExtended && readLeaseAndChunks(head).chunks !== undefined) return undefined;
-  const valueStart = isExtended
-    ? attributeOffset(head, ALL_ATTRIBUTE_FLAGS + 1) + WORD_BYTES
-    : FIXED_FIELDS_END;
-  const typeAt = valueStart - FIXED_FIELDS_END;
+  if (isChunked(head)) return undefined;
+  const typeAt = valueOffsetOf(head) - FIXED_FIELDS_END;
   const countAt = typeAt + 1 + (trailer[typeAt] ?? 0);
   const count = trailer[countAt];
   if (count === undefined) return undefined;
-  const tagsStart = FIXED_FIELDS_END + readValueLength(head) + countAt + 1;
+  const tagsStart = trailerOffset(head) + countAt + 1;
   return recordLength - tagsStart - count * TAG_LENGTHS_BYTES;
+}
+
+/** Where the trailer of a value record begins, unless its value is in chunks. */
+export function trailerOffset(head: Uint8Array): number {
+  return FIXED_FIELDS_END + readValueLength(head);
+}
+
+/**
+ * A record with everything but its value. It looks like that of a large value: `chunks.bytes` is
+ * the size, but there are no chunks to read, and no checksum. `trailer` must reach to the end of the
+ * record, which must have a value of its own.
+ */
+export function outlineOf(head: Uint8Array, trailer: Uint8Array): Uint8Array {
+  const valueOffset = valueOffsetOf(head);
+  const typeAndTags = trailer.subarray(valueOffset - FIXED_FIELDS_END);
+  const emptied = new Uint8Array(valueOffset + typeAndTags.length);
+  // Both kinds of record have the length of their value just before it, which stays 0.
+  emptied.set(head.subarray(0, valueOffset - WORD_BYTES));
+  emptied.set(typeAndTags, valueOffset);
+  writeU32(emptied, VALUE_LENGTH_OFFSET, 0);
+  const chunks = { upload: 0, count: 0, bytes: readValueLength(head) };
+  return encodeValueRecord({ ...(decodeRecord(emptied) as ValueRecord), chunks });
+}
+
+export function isChunked(head: Uint8Array): boolean {
+  return head[0] === RecordKind.extended && readLeaseAndChunks(head).chunks !== undefined;
+}
+
+function valueOffsetOf(head: Uint8Array): number {
+  return head[0] === RecordKind.extended
+    ? attributeOffset(head, ALL_ATTRIBUTE_FLAGS + 1) + WORD_BYTES
+    : FIXED_FIELDS_END;
 }
 
 /** Where the attribute of `flag` begins in a record of kind `extended`: after those of lower flags. */

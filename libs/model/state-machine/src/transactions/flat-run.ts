@@ -5,8 +5,8 @@
  */
 import { encodeUtf8, type Revision } from '@kvstore/std';
 import type { Content } from '../commands/content.ts';
-import { JSON_COUNTERS_LEVEL } from '../feature-level.ts';
-import { type Compare, comparisonHolds } from '../keys/compare.ts';
+import { BOUNDED_COMPARES_LEVEL, JSON_COUNTERS_LEVEL } from '../feature-level.ts';
+import { type Compare, comparisonHolds, holdsByLength } from '../keys/compare.ts';
 import type { LoadedKey, NewValue } from '../keys/key-change.ts';
 import type { Keyspace } from '../keys/keyspace.ts';
 import { SpanReader } from '../nested/span-reader.ts';
@@ -25,6 +25,7 @@ import { commitTransaction } from './commit.ts';
 import { earlierWrites } from './earlier-writes.ts';
 import { type FlatTransaction, isUploaded, type Operation, uploadsOf } from './operation.ts';
 import { failureOfRange, type RangeCondition, summarizeRange } from './range-condition.ts';
+import { currentSummaries, type RangeScan } from './range-scan.ts';
 
 /**
  * The size limit of a record that a get returns in the outcome. The limit is low, because every
@@ -33,17 +34,21 @@ import { failureOfRange, type RangeCondition, summarizeRange } from './range-con
 export const RECORD_BYTES_MAX = 1024;
 /** The limit for all records in one outcome. */
 export const TOTAL_RECORD_BYTES_MAX = 16 * 1024;
+/** The limit on the stored values that the comparisons of one transaction read. */
+const COMPARED_BYTES_MAX = 32 * 1024 ** 2;
 /** The index in `earlierWrites` for an operation whose key no earlier operation writes. */
 const NO_EARLIER_WRITE = -1;
 
 export function runFlatTransaction(
   keyspace: Keyspace,
   namespace: string,
-  { ranges, compares, success, failure }: FlatTransaction,
+  { ranges, scan, compares, success, failure }: FlatTransaction,
 ): Outcome {
-  const failed = ranges === undefined ? [] : failedRanges(keyspace, namespace, ranges);
+  const failed = ranges === undefined ? [] : failedRanges(keyspace, namespace, ranges, scan);
   if (!Array.isArray(failed)) return failed;
-  failed.push(...failedCompares(keyspace, namespace, compares, ranges?.length ?? 0));
+  const failedOnKeys = failedCompares(keyspace, namespace, compares, ranges?.length ?? 0);
+  if (!Array.isArray(failedOnKeys)) return failedOnKeys;
+  failed.push(...failedOnKeys);
   const succeeded = failed.length === 0;
   const operations = succeeded ? success : failure;
   const referencedUploads = uploadsOf(success, failure);
@@ -71,11 +76,21 @@ function failedRanges(
   keyspace: Keyspace,
   namespace: string,
   ranges: readonly RangeCondition[],
+  scan: RangeScan | undefined,
 ): FailedCompare[] | Rejected {
+  const { revision } = keyspace;
   const spans = new SpanReader(keyspace, namespace);
-  const failed = ranges.flatMap(
-    (range, place) =>
-      failureOfRange(range, place, summarizeRange(spans, range), keyspace.revision) ?? [],
+  const summaries =
+    scan === undefined
+      ? ranges.map((range) => summarizeRange(spans, range))
+      : currentSummaries(keyspace, namespace, ranges, scan);
+  if (summaries === undefined) {
+    const detail = 'too many keys were written while the ranges of if_unchanged were checked';
+    return rejected(RejectCode.scanOutdated, revision, detail);
+  }
+  const failed = summaries.flatMap(
+    (summary, place) =>
+      failureOfRange(ranges[place] as RangeCondition, place, summary, revision) ?? [],
   );
   return spans.refusalOfScanLimit() ?? failed;
 }
@@ -85,12 +100,26 @@ function failedCompares(
   namespace: string,
   compares: readonly Compare[],
   firstPlace: number,
-): readonly FailedCompare[] {
+): FailedCompare[] | Rejected {
+  const isBounded = keyspace.featureLevel >= BOUNDED_COMPARES_LEVEL;
   const failed: FailedCompare[] = [];
+  let comparedBytes = 0;
   for (const [index, compare] of compares.entries()) {
     const loadedKey = keyspace.loadForWrite(namespace, compare.key);
-    if (comparisonHolds(compare, loadedKey.live, (length) => keyspace.valueUpTo(loadedKey, length)))
-      continue;
+    const readValue = (length: number): Uint8Array | undefined => {
+      const value = keyspace.valueUpTo(loadedKey, length);
+      comparedBytes += value?.length ?? 0;
+      return value;
+    };
+    const holds =
+      (isBounded ? holdsByLength(compare, loadedKey.live?.valueLength) : undefined) ??
+      comparisonHolds(compare, loadedKey.live, readValue);
+    if (isBounded && comparedBytes > COMPARED_BYTES_MAX) {
+      const detail =
+        'the comparisons read more than 32 MiB of stored values. Compare fewer large values, or their revisions';
+      return rejected(RejectCode.tooManyKeys, keyspace.revision, detail);
+    }
+    if (holds) continue;
     const { modRevision = 0 as Revision, version = 0 } = loadedKey.live ?? {};
     failed.push({ place: firstPlace + index, modRevision, version });
   }

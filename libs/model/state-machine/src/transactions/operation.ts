@@ -6,10 +6,13 @@ import type { Content } from '../commands/content.ts';
 import type { Compare } from '../keys/compare.ts';
 import type { UploadReference } from '../uploads/uploaded-values.ts';
 import type { RangeCondition } from './range-condition.ts';
+import type { RangeScan } from './range-scan.ts';
 
 export interface FlatTransaction {
   /** These count as comparisons, and have the first places among them in the outcome. */
   readonly ranges?: readonly RangeCondition[] | undefined;
+  /** What the gateway has found in `ranges`. A retry has another scan, so the digest leaves it out. */
+  readonly scan?: RangeScan | undefined;
   /** If all comparisons hold, `success` is carried out, otherwise `failure`. */
   readonly compares: readonly Compare[];
   /** A list writes each key at most once. */

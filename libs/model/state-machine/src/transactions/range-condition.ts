@@ -22,9 +22,11 @@ export interface RangeCondition {
 
 /** The live keys of a range. */
 export interface RangeSummary {
-  readonly count: number;
-  /** The highest mod revision, or 0 without keys. */
-  readonly newest: Revision;
+  count: number;
+  /** The number of keys that are newer than the condition's revision. */
+  newer: number;
+  /** The highest mod revision that was counted, or 0. That key may have been removed since. */
+  newest: Revision;
 }
 
 /** The encoded size of a condition without its bounds. */
@@ -37,22 +39,37 @@ export const RANGE_CONDITION_BYTES = 20;
 export function failureOfRange(
   condition: RangeCondition,
   place: number,
-  { count, newest }: RangeSummary,
+  { count, newer, newest }: RangeSummary,
   current: Revision,
 ): FailedCompare | undefined {
   const { revision } = condition;
-  const holds = count === condition.count && newest <= revision && revision <= current;
-  return holds ? undefined : { place, modRevision: newest, version: count };
+  if (count === condition.count && newer === 0 && revision <= current) return undefined;
+  const modRevision = newer === 0 ? (Math.min(newest, revision) as Revision) : newest;
+  return { place, modRevision, version: count };
 }
 
+export function emptySummary(): RangeSummary {
+  return { count: 0, newer: 0, newest: 0 as Revision };
+}
+
+/** Adds a key to the summary of a range, or with `sign` -1 takes it out. */
+export function countKey(
+  summary: RangeSummary,
+  { revision }: RangeCondition,
+  modRevision: Revision,
+  sign: 1 | -1 = 1,
+): void {
+  summary.count += sign;
+  if (modRevision > revision) summary.newer += sign;
+  if (modRevision > summary.newest) summary.newest = modRevision;
+}
+
+/** Walks the range, for a transaction that comes without a scan (`range-scan.ts`). */
 export function summarizeRange(spans: SpanReader, range: RangeCondition): RangeSummary {
-  let count = 0;
-  let newest = 0 as Revision;
-  for (const { record } of spans.liveKeys(range)) {
-    count += 1;
-    newest = Math.max(newest, readModRevision(record.head)) as Revision;
-  }
-  return { count, newest };
+  const summary = emptySummary();
+  for (const { record } of spans.liveKeys(range))
+    countKey(summary, range, readModRevision(record.head));
+  return summary;
 }
 
 export function writeRangeCondition(

@@ -10,6 +10,8 @@ import { textLength, type UserKey } from '../keys/ordered-keys.ts';
 
 /** The cost of a memtable node, plus the fixed fields of its key and value. */
 export const PAIR_WORK = 72;
+/** The cost of finding one version of a key, where a command does little else. */
+export const LOOKUP_WORK = 4 * PAIR_WORK;
 const READ_BYTES_PER_WORK = 32;
 const SCANNED_BYTES_PER_WORK = 4;
 

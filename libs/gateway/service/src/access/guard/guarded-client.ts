@@ -49,6 +49,7 @@ import {
   isReadOnlyTransaction,
   type Transaction,
 } from '../../kv/read-only-transaction.ts';
+import { needsRangeScan, withRangeScan } from '../../kv/scan-ranges.ts';
 import type { Access } from '../access.ts';
 import { Authorizer, mayList, type NeedsOf } from './authorizer.ts';
 import { GuardedAdmin } from './guarded-admin.ts';
@@ -308,7 +309,13 @@ export class GuardedClient implements KvCluster, ShareHolder {
         this.#limits.chargeWrite(user, request);
       if (refusal !== undefined) return refusal;
       if (attempt === 0) this.#keyMonitor.recordWrite(request);
-      const checked = creation ?? request;
+      let checked: WriteRequest & RequestStep = creation ?? request;
+      if (needsRangeScan(this.#client, checked)) {
+        const scanned = await withRangeScan(this.#client, checked, leftMs);
+        if (isFailure(scanned)) return scanned;
+        checked = scanned;
+        leftMs = Math.max(1, Math.floor(deadlineMs - performance.now()));
+      }
       // A guest's idempotency key is hashed together with the command, so that guests who choose
       // the same key do not conflict.
       const command = this.#withCurrentPrincipal(
