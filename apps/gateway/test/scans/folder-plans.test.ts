@@ -116,10 +116,18 @@ test.each([
       key: `app/${n}-`.padEnd(keyBytes),
       content,
     }));
-    const applied = planFolder(kv, { prefix: 'app/' }, wanted, { prunes: true }).then((it) =>
-      commitPlan(kv, it),
-    );
-    await expect(applied).rejects.toThrow(/too large for one transaction.*one subfolder at a time/);
-    expect(await kv.count('app/')).toBe(0);
+    const planned = planFolder(kv, { prefix: 'app/' }, wanted, { prunes: true });
+    await expect(planned).rejects.toThrow(/too large for one transaction.*one subfolder at a time/);
   },
 );
+
+test('the store takes the largest difference that a plan allows', async () => {
+  const content = { bytes: new Uint8Array(700), contentType: 'text/plain', tags: { ab: 'ü' } };
+  const planOf = (length: number) => {
+    const wanted = Array.from({ length }, (_, n) => ({ key: `app/${n}-`.padEnd(100), content }));
+    return planFolder(kv, { prefix: 'app/' }, wanted, { prunes: true });
+  };
+  await expect(planOf(2_228)).rejects.toThrow(/348 KiB/);
+  await commitPlan(kv, await planOf(2_227), { message: 'm'.repeat(1_024) });
+  expect(await kv.count('app/')).toBe(2_227);
+});

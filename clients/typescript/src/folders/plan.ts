@@ -11,6 +11,7 @@ import { decideKey, queueOf } from '../states/index.ts';
 import { type Content, hasValue } from './content.ts';
 import { openListing, type PlannedKeys } from './listing.ts';
 import { StoreClock } from './store-clock.ts';
+import { CHANGE_BYTES_MAX, changeBytes } from './transaction-size.ts';
 
 /** The limits of a transaction that is sent as JSON. */
 const CHANGES_MAX = 4_096;
@@ -77,7 +78,7 @@ export async function planFolder(
   const leasedKeys: string[] = [];
   const queues = new Set<string>();
   const clock = new StoreClock(kv);
-  let writtenBytes = 0;
+  const size = { writtenBytes: 0, countedBytes: 0 };
   for await (const [key, before, given] of joined(entries, inKeyOrder(wanted))) {
     if (before !== undefined) counts.count += 1;
     if (given === undefined) onExtra?.(key);
@@ -107,8 +108,9 @@ export async function planFolder(
         : undefined;
     changes.push({ key, before, after });
     if (queue !== undefined) queues.add(queue);
-    writtenBytes += after?.bytes.length ?? 0;
-    checkLastChange(changes, writtenBytes);
+    size.writtenBytes += after?.bytes.length ?? 0;
+    size.countedBytes += changeBytes(key, after);
+    checkLastChange(changes, size);
   }
   return { keys, revision, changes, leasedKeys, ...counts, risks: Array.from(queues, jobsRisk) };
 }
@@ -118,7 +120,10 @@ function jobsRisk(queue: string): Risk {
   return { kind: 'jobs', message };
 }
 
-function checkLastChange(changes: readonly FolderChange[], writtenBytes: number): void {
+function checkLastChange(
+  changes: readonly FolderChange[],
+  { writtenBytes, countedBytes }: Record<'writtenBytes' | 'countedBytes', number>,
+): void {
   const { key } = changes.at(-1) as FolderChange;
   // A listing replaces invalid bytes by this character, so a write would go to another key.
   if (key.includes('\uFFFD'))
@@ -128,6 +133,8 @@ function checkLastChange(changes: readonly FolderChange[], writtenBytes: number)
       `it has more than ${CHANGES_MAX} keys`,
       'Take one subfolder at a time, or load a large file with kvstore import first',
     );
+  if (countedBytes > CHANGE_BYTES_MAX)
+    throw tooLargeError('its keys, content types and tags take more than 348 KiB');
   if (writtenBytes <= WRITTEN_BYTES_MAX) return;
   const sizeOf = ({ after }: FolderChange) => after?.bytes.length ?? 0;
   const largest = changes.reduce((a, b) => (sizeOf(b) > sizeOf(a) ? b : a));
