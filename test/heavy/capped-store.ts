@@ -1,5 +1,4 @@
 /** A store whose processes each run in a memory cgroup, where the kernel kills one that needs more. */
-import { readFileSync } from 'node:fs';
 import { needs } from '@kvstore/testing';
 import { MemoryCgroup } from '../support/host/memory-cgroup.ts';
 import { type NodeOptions, NodeProcess } from '../support/node-process.ts';
@@ -45,10 +44,8 @@ export class CappedNode implements CappedStore {
     return this.#process;
   }
 
-  /** The resident memory that the kernel cannot reclaim. */
   get anonymousMib(): number {
-    const status = readFileSync(`/proc/${this.#process?.pid}/status`, 'utf8');
-    return Number(/^RssAnon:\s+(\d+)/m.exec(status)?.[1]) / 1024;
+    return this.#process?.anonymousMib ?? Number.NaN;
   }
 
   get output(): string {

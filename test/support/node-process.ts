@@ -4,7 +4,7 @@
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { threadVariables } from './gateway-threads.ts';
 import { OFFLINE_AWS } from './offline-aws.ts';
@@ -83,6 +83,12 @@ export class NodeProcess {
 
   get pid(): number {
     return this.#child.pid as number;
+  }
+
+  /** The resident memory that the kernel cannot reclaim. Linux only. */
+  get anonymousMib(): number {
+    const status = readFileSync(`/proc/${this.pid}/status`, 'utf8');
+    return Number(/^RssAnon:\s+(\d+)/m.exec(status)?.[1]) / 1024;
   }
 
   url(key: string, query = ''): string {

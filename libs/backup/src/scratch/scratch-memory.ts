@@ -26,9 +26,9 @@ const MEMORY_PER_MEMTABLE_BYTE = 128;
  */
 const FATAL_LIMIT_FACTOR = 3;
 
-/** The container's memory limit in bytes, or Infinity if there is none. */
-export function containerMemory(): number {
-  return containerMemoryBytes() ?? Infinity;
+/** The lower of the option `memory_limit` and the container's limit. Infinity without either. */
+export function scratchMemory(memoryLimit = Infinity): number {
+  return Math.min(memoryLimit, containerMemoryBytes() ?? Infinity);
 }
 
 export function scratchSizes(memoryBytes: number): Partial<LsmConfig> {
@@ -75,7 +75,7 @@ export function replayMemoryGuard(
       throw new BackupError(
         'SCRATCH_FAILED',
         `entry ${currentEntryIndex} of the archived log needs more than the ${sizeText(memoryBytes)} of memory that this process has`,
-        'Restore with as much memory as the members had when they wrote it, or from a backup that was made after it.',
+        'Restore with as much memory as the members had when they wrote it (also in `memory_limit`, if that is set), or from a backup that was made after it.',
       );
     },
     onApplyFailed: () => undefined,

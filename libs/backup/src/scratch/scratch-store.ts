@@ -52,7 +52,7 @@ import type { BackupKey } from '../objects/backup-key.ts';
 import { BackupKeyring } from '../objects/backup-keyring.ts';
 import { type Origin, readOrigin, removeOrigin, writeOrigin } from './origin.ts';
 import { scratchDamaged, scratchFailure, awaitUnlessFlushesFail } from './scratch-failure.ts';
-import { containerMemory, replayMemoryGuard, scratchSizes } from './scratch-memory.ts';
+import { replayMemoryGuard, scratchMemory, scratchSizes } from './scratch-memory.ts';
 import { type ReadFile, receiveFiles } from './snapshot-files.ts';
 
 export interface ScratchStoreOptions {
@@ -182,7 +182,7 @@ export class ScratchStore {
       const machine = new StateMachine(this.#store, this.#options.features, {
         lastRevision: this.#options.lastRevision,
       });
-      const memoryGuard = replayMemoryGuard(machine, containerMemory());
+      const memoryGuard = replayMemoryGuard(machine, scratchMemory(this.#options.memoryLimit));
       this.#content = { origin, machine, applier: new Applier(this.#store, machine, memoryGuard) };
     });
   }
@@ -348,15 +348,7 @@ function endSyntheticEntry(store: LsmStore, body: Uint8Array): void {
 }
 
 async function openIn(options: ScratchStoreOptions, lock: DirectoryLock): Promise<Opened> {
-  const {
-    folder,
-    timers,
-    clock,
-    config,
-    thread,
-    backupKeys = [],
-    memoryLimit = Infinity,
-  } = options;
+  const { folder, timers, clock, config, thread, backupKeys = [], memoryLimit } = options;
   const storageOptions = options.storage ?? {
     directory: DIRECTORY,
     label: LABEL,
@@ -371,7 +363,7 @@ async function openIn(options: ScratchStoreOptions, lock: DirectoryLock): Promis
     timers,
     clock,
     keys: KEY_RULES,
-    config: { ...scratchSizes(Math.min(memoryLimit, containerMemory())), ...config },
+    config: { ...scratchSizes(scratchMemory(memoryLimit)), ...config },
     // A damaged directory fails the open, instead of being moved aside.
     setsAside: false,
     ...(thread && { thread }),

@@ -114,7 +114,7 @@ export function runService<Values>(
     const memory = memoryBudgetOf(loaded.config, loaded.set, { ...machine, parts, gatewayThreads });
     // Restarts the process once, with memory settings that can be chosen only at startup. In the
     // restarted process, this call returns.
-    if (memory.isLowMemory) reExecForLowMemory();
+    if (memory.isLowMemory) reExecForLowMemory(memory.limitBytes);
     const logFilePath = process.env[OWN_LOG_VARIABLE];
     if (logFilePath !== undefined) rotateOwnLog(logFilePath).catch(crash);
     const log = serviceLogger(loaded.config);
