@@ -82,6 +82,15 @@ export const WORST: Partial<Readonly<Record<OperationName, Worst>>> = {
   LeaseKeepAlive: ['read', ofLease],
   SchemaCheck: ['read', () => ({ prefix, schema: SCHEMA })],
   SchemaValidate: ['read', (material) => ({ ...firstKey(material), value: inlineValue(material) })],
+  SchemaValidateBatch: [
+    'read',
+    (material) => ({
+      entries: entriesOf(material, Limits.transactionOperationsMax).map(({ key, value }) => ({
+        key,
+        value,
+      })),
+    }),
+  ],
   SeriesGet: ['read', () => ({ name: 'series', from: '0', limit: Limits.seriesSamplesMax })],
   SeriesAppend: [
     'atomic',

@@ -103,6 +103,11 @@ export const rows: Readonly<Record<OperationName, Row>> = {
     needs: ['kvstore:write'],
     orNeeds: 'kvstore:read',
   },
+  SchemaValidateBatch: {
+    request: { entries: [{ key, value: 'v' }] },
+    needs: ['kvstore:write'],
+    orNeeds: 'kvstore:read',
+  },
   SchemaDelete: { request: { prefix: 'none' }, needs: ['cluster:write'] },
   Changes: { request: { prefix: 'own/' }, needs: ['kvstore:list', 'kvstore:read'] },
   SinkAdd: {

@@ -112,6 +112,7 @@ const covered: Readonly<Record<Exclude<OperationName, Elsewhere>, OperationCases
   SchemaList: schemas.list,
   SchemaCheck: schemas.check,
   SchemaValidate: schemas.validate,
+  SchemaValidateBatch: schemas.validateBatch,
   SchemaDelete: schemas.remove,
   Traverse: traverse,
   Changes: changes,

@@ -29,7 +29,13 @@ const UNMARKED = new Set(
   BatchDeleteRequest.keys CompactRequest.revision LeaseGrantRequest.ttl_seconds RangeCondition.revision
   RestoreRequest.from WorkLimitSetRequest.bytes`.split(/\s+/),
 );
-const READS_WITH_A_BODY = ['BatchGet', 'SchemaCheck', 'SchemaValidate', 'Traverse'];
+const READS_WITH_A_BODY = [
+  'BatchGet',
+  'SchemaCheck',
+  'SchemaValidate',
+  'SchemaValidateBatch',
+  'Traverse',
+];
 
 type Blank = 'unset' | 'null' | 'empty' | '0';
 

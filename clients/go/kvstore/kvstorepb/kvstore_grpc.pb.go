@@ -236,6 +236,10 @@ type KVStoreClient interface {
 	// Validates a value against the schemas of a key, without writing it. It needs the permission to write the key.
 	// Example: {"key": "users/ada", "json": {}}
 	SchemaValidate(ctx context.Context, in *SchemaValidateRequest, opts ...grpc.CallOption) (*SchemaValidateResponse, error)
+	// Validates up to 4,096 values, as many as one transaction writes. It needs the permission to read all the keys, or to
+	// write them all.
+	// Example: {"entries": [{"key": "users/ada", "json": {}}]}
+	SchemaValidateBatch(ctx context.Context, in *SchemaValidateBatchRequest, opts ...grpc.CallOption) (*SchemaValidateBatchResponse, error)
 	// Deletes the schema of a prefix, with all its versions. Succeeds even if none exists.
 	// Example: {"prefix": "users/"}
 	SchemaDelete(ctx context.Context, in *SchemaDeleteRequest, opts ...grpc.CallOption) (*SchemaDeleteResponse, error)
@@ -940,6 +944,15 @@ func (c *kVStoreClient) SchemaValidate(ctx context.Context, in *SchemaValidateRe
 	return out, nil
 }
 
+func (c *kVStoreClient) SchemaValidateBatch(ctx context.Context, in *SchemaValidateBatchRequest, opts ...grpc.CallOption) (*SchemaValidateBatchResponse, error) {
+	out := new(SchemaValidateBatchResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/SchemaValidateBatch", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *kVStoreClient) SchemaDelete(ctx context.Context, in *SchemaDeleteRequest, opts ...grpc.CallOption) (*SchemaDeleteResponse, error) {
 	out := new(SchemaDeleteResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/SchemaDelete", in, out, opts...)
@@ -1559,6 +1572,10 @@ type KVStoreServer interface {
 	// Validates a value against the schemas of a key, without writing it. It needs the permission to write the key.
 	// Example: {"key": "users/ada", "json": {}}
 	SchemaValidate(context.Context, *SchemaValidateRequest) (*SchemaValidateResponse, error)
+	// Validates up to 4,096 values, as many as one transaction writes. It needs the permission to read all the keys, or to
+	// write them all.
+	// Example: {"entries": [{"key": "users/ada", "json": {}}]}
+	SchemaValidateBatch(context.Context, *SchemaValidateBatchRequest) (*SchemaValidateBatchResponse, error)
 	// Deletes the schema of a prefix, with all its versions. Succeeds even if none exists.
 	// Example: {"prefix": "users/"}
 	SchemaDelete(context.Context, *SchemaDeleteRequest) (*SchemaDeleteResponse, error)
@@ -1894,6 +1911,9 @@ func (UnimplementedKVStoreServer) SchemaCheck(context.Context, *SchemaCheckReque
 }
 func (UnimplementedKVStoreServer) SchemaValidate(context.Context, *SchemaValidateRequest) (*SchemaValidateResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method SchemaValidate not implemented")
+}
+func (UnimplementedKVStoreServer) SchemaValidateBatch(context.Context, *SchemaValidateBatchRequest) (*SchemaValidateBatchResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method SchemaValidateBatch not implemented")
 }
 func (UnimplementedKVStoreServer) SchemaDelete(context.Context, *SchemaDeleteRequest) (*SchemaDeleteResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method SchemaDelete not implemented")
@@ -3069,6 +3089,24 @@ func _KVStore_SchemaValidate_Handler(srv interface{}, ctx context.Context, dec f
 	return interceptor(ctx, in, info, handler)
 }
 
+func _KVStore_SchemaValidateBatch_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SchemaValidateBatchRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).SchemaValidateBatch(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/SchemaValidateBatch",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).SchemaValidateBatch(ctx, req.(*SchemaValidateBatchRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _KVStore_SchemaDelete_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(SchemaDeleteRequest)
 	if err := dec(in); err != nil {
@@ -4088,6 +4126,10 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "SchemaValidate",
 			Handler:    _KVStore_SchemaValidate_Handler,
+		},
+		{
+			MethodName: "SchemaValidateBatch",
+			Handler:    _KVStore_SchemaValidateBatch_Handler,
 		},
 		{
 			MethodName: "SchemaDelete",

@@ -125,6 +125,7 @@ export const OPERATION_MARKS: Readonly<Record<string, Marks>> = {
   SchemaList: [{"name":"namespace","mark":"NAMESPACE"}],
   SchemaCheck: [{"name":"namespace","mark":"NAMESPACE"}],
   SchemaValidate: [{"name":"namespace","mark":"NAMESPACE"}],
+  SchemaValidateBatch: [{"name":"namespace","mark":"NAMESPACE"}],
   SchemaDelete: [{"name":"namespace","mark":"NAMESPACE"},{"name":"prefix","mark":"GUARD_MAY_BE_EMPTY"}],
   SinkAdd: [{"name":"only_namespace","mark":"BOUND"},{"name":"prefix","mark":"LOWER_BOUND"}],
   MirrorFollow: [{"name":"dry_run","mark":"GUARD"}],

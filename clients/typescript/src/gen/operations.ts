@@ -1538,6 +1538,24 @@ export interface SchemaValidateResponse {
   readonly violation?: SchemaViolation;
 }
 
+export interface SchemaValidateEntry {
+  readonly key: string;
+  readonly value: string;
+  /** Of its bytes: without it they are text. */
+  readonly encoding?: 'utf8' | 'base64';
+}
+
+export interface SchemaValidateBatchRequest {
+  /** The namespace of the keys. Default: "default". */
+  readonly namespace?: string;
+  readonly entries: readonly SchemaValidateEntry[];
+}
+
+export interface SchemaValidateBatchResponse {
+  /** The first violation of each invalid value, in the order of the entries. Empty if all values are valid. */
+  readonly violations?: readonly SchemaViolation[];
+}
+
 export interface SchemaDeleteRequest {
   /** The namespace of the schema. Default: "default". */
   readonly namespace?: string;
@@ -3296,6 +3314,11 @@ export interface Operations {
   readonly SchemaCheck: { readonly request: SchemaCheckRequest; readonly reply: SchemaCheckResponse };
   /** Validates a value against the schemas of a key, without writing it. It needs the permission to write the key. */
   readonly SchemaValidate: { readonly request: SchemaValidateRequest; readonly reply: SchemaValidateResponse };
+  /**
+   * Validates up to 4,096 values, as many as one transaction writes. It needs the permission to read all the keys, or to
+   * write them all.
+   */
+  readonly SchemaValidateBatch: { readonly request: SchemaValidateBatchRequest; readonly reply: SchemaValidateBatchResponse };
   /** Deletes the schema of a prefix, with all its versions. Succeeds even if none exists. */
   readonly SchemaDelete: { readonly request: SchemaDeleteRequest; readonly reply: SchemaDeleteResponse };
   /**
@@ -3511,6 +3534,7 @@ export const routes = {
   SchemaList: {"method":"GET","path":"/api/v1/admin/schemas","body":"","answer":"","once":false,"namespaced":true,"hasConsistency":false,"proof":"schemas"},
   SchemaCheck: {"method":"POST","path":"/api/v1/admin/schema-check","body":"*","answer":"","once":false,"namespaced":true,"hasConsistency":false,"proof":"revision"},
   SchemaValidate: {"method":"POST","path":"/api/v1/validate","body":"*","answer":"","once":false,"namespaced":true,"hasConsistency":false,"proof":"has_schema"},
+  SchemaValidateBatch: {"method":"POST","path":"/api/v1/batch/validate","body":"*","answer":"","once":false,"namespaced":true,"hasConsistency":false,"proof":"violations"},
   SchemaDelete: {"method":"DELETE","path":"/api/v1/admin/schema","body":"","answer":"","once":false,"namespaced":true,"hasConsistency":false,"proof":"existed"},
   SinkAdd: {"method":"PUT","path":"/api/v1/admin/sinks/{name}","body":"*","answer":"sink","once":false,"namespaced":false,"hasConsistency":false,"proof":"name"},
   SinkGet: {"method":"GET","path":"/api/v1/admin/sinks/{name}","body":"","answer":"sink","once":false,"namespaced":false,"hasConsistency":false,"proof":"name"},

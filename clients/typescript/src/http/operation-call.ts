@@ -41,6 +41,7 @@ const READS_WITH_A_BODY: ReadonlySet<OperationName> = new Set([
   'BatchGet',
   'SchemaCheck',
   'SchemaValidate',
+  'SchemaValidateBatch',
   'Traverse',
 ]);
 

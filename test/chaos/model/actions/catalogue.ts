@@ -115,6 +115,7 @@ const OPERATIONS: Readonly<Record<OperationName | 'Watch', Coverage>> = {
   SchemaList: ADMINISTRATION,
   SchemaCheck: 'The model has no schemas.',
   SchemaValidate: ADMINISTRATION,
+  SchemaValidateBatch: ADMINISTRATION,
   SchemaDelete: ADMINISTRATION,
   SinkAdd: OTHER_SYSTEM,
   SinkGet: OTHER_SYSTEM,

@@ -106,7 +106,7 @@ const check: ClientCommand = {
 const validate: ClientCommand = {
   name: 'schema validate',
   usage: 'KEY VALUE',
-  operations: ['SchemaValidate'],
+  operations: ['SchemaValidate', 'SchemaValidateBatch'],
   summary: 'Validates a value against the schemas of a key, without writing it',
   details: `The exit code is 3 if the value does not match, or if the key has no schema. ${VALUE_HELP}`,
   wordsAllowedEmpty: () => ['VALUE'],

@@ -181,6 +181,39 @@ export const validate: OperationCases = {
   },
 };
 
+export const validateBatch: OperationCases = {
+  method: 'SchemaValidateBatch',
+  route: 'POST /api/v1/batch/validate',
+  isInGraphql: false,
+  cases: {
+    'it lists the invalid values in order, and skips keys without a schema': [
+      { schema: USER, prefix },
+      {
+        ask: {
+          entries: [
+            { key: 'u/c', value: '{}' },
+            { key: 'other', value: 'text' },
+            { key: 'u/a', value: '{"mail":"a"}' },
+            { key: 'u/b', value: '[]' },
+          ],
+        },
+        reply: { violations: [{ key: 'u/c', prefix, pointer: '/mail' }, { key: 'u/b' }] },
+      },
+    ],
+    'it takes as many values as a transaction': [
+      { schema: USER, prefix },
+      { ask: { entries: usersThen(4_095, '{}') }, reply: { violations: [{ key: 'u/last' }] } },
+      { ask: { entries: usersThen(4_096, '{}') }, reply: 'INVALID_ARGUMENT' },
+    ],
+  },
+};
+
+/** Valid entries, followed by one with the given value. */
+function usersThen(count: number, value: string) {
+  const valid = Array.from({ length: count }, (_, n) => ({ key: `u/${n}`, value: '{"mail":"a"}' }));
+  return [...valid, { key: 'u/last', value }];
+}
+
 export const remove: OperationCases = {
   method: 'SchemaDelete',
   route: 'DELETE /api/v1/admin/schema',

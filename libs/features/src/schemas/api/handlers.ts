@@ -11,4 +11,5 @@ export const schemaHandlers = {
   SchemaDelete: async (...call) => (await admin()).remove(...call),
   SchemaCheck: async (...call) => (await checks()).check(...call),
   SchemaValidate: async (...call) => (await checks()).validate(...call),
+  SchemaValidateBatch: async (...call) => (await checks()).validateBatch(...call),
 } satisfies Pick<Handlers, Extract<keyof Handlers, `Schema${string}`>>;

@@ -1,6 +1,6 @@
-/** Validates without writing: the stored values of a prefix, or one value before its write. */
+/** Validates without writing: the stored values of a prefix, or values before their write. */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
-import { isFailure, Limits } from '@kvstore/contract';
+import { type Failure, failure, isFailure, Limits } from '@kvstore/contract';
 import {
   checkLiteralPrefix,
   boundPositionBefore,
@@ -16,6 +16,7 @@ import {
   needsOfQuery,
   needsOfStatus,
   needsOfWrite,
+  type OperationContext,
   QueryRun,
   rangePages,
   TimeLeft,
@@ -121,32 +122,57 @@ export const check: Handler<'SchemaCheck'> = async (request, context) => {
   return { checked, violations, revision, warnings };
 };
 
-/** Validates one value as a put would, but writes nothing. The right to read or to write the key suffices. */
 export const validate: Handler<'SchemaValidate'> = async (request, context) => {
-  const { client, principal, timeoutMs } = context;
-  const time = new TimeLeft(timeoutMs);
-  const { value } = request;
-  const put = {
-    kind: 'put',
-    namespace: validatedNamespace(request),
-    key: bytesOf(request.key),
-    value,
-    principal,
-    idempotencyKey: undefined,
-    conditions: [],
-    tags: [],
-    ttlMs: undefined,
-    contentType: DEFAULT_CONTENT_TYPE,
-  } as const;
-  const refusal =
-    checkKey(put.key) ??
-    checkValue(value) ??
-    ((await client.refusalOfNeeds(needsOfGet(put), timeoutMs)) &&
-      (await client.refusalOfNeeds(needsOfWrite(put, client.definitionKinds), timeoutMs)));
-  if (refusal !== undefined) return refusal;
-  const schemaGate = await context.featureState.get(SchemaGate).open();
-  // The result is undefined if no schema covers the key.
-  const dryRun = await schemaGate.validatePut(put, Math.max(time.ms, 1));
-  if (isFailure(dryRun)) return dryRun;
-  return { has_schema: dryRun !== undefined, violation: dryRun?.violation };
+  const results = await validateEntries(validatedNamespace(request), [request], context);
+  return isFailure(results) ? results : { has_schema: results.length > 0, violation: results[0] };
 };
+
+export const validateBatch: Handler<'SchemaValidateBatch'> = async (request, context) => {
+  const { entries } = request;
+  const { transactionOperationsMax: max } = Limits;
+  if (entries.length === 0 || entries.length > max)
+    return failure(
+      'INVALID_ARGUMENT',
+      `The batch has ${entries.length} items: it must have 1 to ${max}.`,
+    );
+  const results = await validateEntries(validatedNamespace(request), entries, context);
+  return isFailure(results)
+    ? results
+    : { violations: results.filter((each) => each !== undefined) };
+};
+
+/**
+ * Validates values as puts would, but writes nothing. The right to read the keys suffices, and so
+ * does the right to write them. Returns a result for each value that a schema covers.
+ */
+async function validateEntries(
+  namespace: string,
+  entries: readonly { readonly key: string; readonly value: Uint8Array }[],
+  { client, principal, featureState, timeoutMs }: OperationContext,
+): Promise<readonly (Violation | undefined)[] | Failure> {
+  const time = new TimeLeft(timeoutMs);
+  const puts = entries.map(
+    ({ key, value }) =>
+      ({
+        kind: 'put',
+        namespace,
+        key: bytesOf(key),
+        value,
+        principal,
+        idempotencyKey: undefined,
+        conditions: [],
+        tags: [],
+        ttlMs: undefined,
+        contentType: DEFAULT_CONTENT_TYPE,
+      }) as const,
+  );
+  const toRead = puts.flatMap((put) => needsOfGet(put));
+  const toWrite = puts.flatMap((put) => needsOfWrite(put, client.definitionKinds));
+  const refusal =
+    puts.map(({ key, value }) => checkKey(key) ?? checkValue(value)).find(isFailure) ??
+    ((await client.refusalOfNeeds(toRead, timeoutMs)) &&
+      (await client.refusalOfNeeds(toWrite, timeoutMs)));
+  if (refusal !== undefined) return refusal;
+  const writes = await featureState.get(SchemaGate).open();
+  return writes.validateWithoutWriting({ namespace, principal }, puts, Math.max(time.ms, 1));
+}

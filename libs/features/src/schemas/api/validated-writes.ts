@@ -71,6 +71,7 @@ type ValueWrite = { readonly key: Uint8Array } & (
   | { readonly kind: 'add' | 'upload-begin' | 'put-upload' }
 );
 
+type Sender = Pick<WriteRequest, 'namespace' | 'principal'>;
 type PatchRequest = Extract<WriteRequest, { readonly kind: 'patch' }>;
 /** A schema violation, a failure that prevented validation, or undefined if no problem was found. */
 type Finding = Violation | Failure | undefined;
@@ -162,18 +163,24 @@ export class ValidatedWrites {
     return new Definitions(this.#client, '').listIn(SCHEMA_KIND, namespace, timeoutMs);
   }
 
-  /** Validates a value without writing it. Returns undefined if no schema covers the key. */
-  async validatePut(
-    put: Extract<WriteRequest, { readonly kind: 'put' }>,
+  /** Validates values without writing them. Returns a result for each value that a schema covers. */
+  async validateWithoutWriting(
+    sender: Sender,
+    puts: readonly ValueWrite[],
     timeoutMs: number,
-  ): Promise<{ readonly violation: Violation | undefined } | Failure | undefined> {
+  ): Promise<readonly (Violation | undefined)[] | Failure> {
     const deadlineMs = performance.now() + timeoutMs;
-    const namespaceSchemas = await this.#readSchemas(put.namespace, timeoutMs);
+    const namespaceSchemas = await this.#readSchemas(sender.namespace, timeoutMs);
     if (isFailure(namespaceSchemas)) return namespaceSchemas;
-    if (pairsToValidate(namespaceSchemas, [put]).length === 0) return undefined;
-    const check = await this.#validateValues(put, [put], namespaceSchemas, deadlineMs);
-    const { finding } = 'now' in check ? check.now : await check.later;
-    return isFailure(finding) ? finding : { violation: finding };
+    const findingOf = async (put: ValueWrite): Promise<Finding> => {
+      const check = await this.#validateValues(sender, [put], namespaceSchemas, deadlineMs);
+      return ('now' in check ? check.now : await check.later).finding;
+    };
+    const covered = puts.filter(({ key }) =>
+      namespaceSchemas.schemas.some((schema) => coversKey(schema, key)),
+    );
+    const findings = await Promise.all(covered.map(findingOf));
+    return findings.find(isFailure) ?? (findings as readonly (Violation | undefined)[]);
   }
 
   /**
@@ -272,7 +279,7 @@ export class ValidatedWrites {
    * result is in `now` if all verdicts are ready, and otherwise in `later`.
    */
   async #validateValues(
-    request: WriteRequest,
+    sender: Sender,
     values: readonly ValueWrite[],
     schemasOrPromise: NamespaceSchemas | Promise<NamespaceSchemas | Failure>,
     deadlineMs: number,
@@ -288,7 +295,7 @@ export class ValidatedWrites {
       finding: firstFinding(pairs, verdicts),
     });
     const checks = await Promise.all(
-      pairs.map(([write, schema]) => this.#validateValue(request, write, schema, deadlineMs)),
+      pairs.map(([write, schema]) => this.#validateValue(sender, write, schema, deadlineMs)),
     );
     if (checks.every((check) => 'now' in check))
       return { now: toResult(checks.map(({ now }) => now)) };
@@ -300,7 +307,7 @@ export class ValidatedWrites {
   }
 
   async #validateValue(
-    request: WriteRequest,
+    sender: Sender,
     write: ValueWrite,
     schema: CurrentSchema,
     deadlineMs: number,
@@ -310,7 +317,7 @@ export class ValidatedWrites {
     if (write.kind !== 'put') return { now: write.kind === 'add' ? ADDITION : TOO_LARGE };
     if (write.contentEncoding !== undefined) return { now: COMPRESSED };
     const { value } = write;
-    return this.validator.validate({ schema, value, deadlineMs, flow: senderKeyOf(request) });
+    return this.validator.validate({ schema, value, deadlineMs, flow: senderKeyOf(sender) });
   }
 
   async #send(
@@ -394,7 +401,7 @@ function isLoaded(
   return cached !== undefined && 'digest' in cached;
 }
 
-function senderKeyOf({ namespace, principal }: WriteRequest): string {
+function senderKeyOf({ namespace, principal }: Sender): string {
   return `${namespace} ${principal}`;
 }
 

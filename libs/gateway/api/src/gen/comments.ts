@@ -60,6 +60,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "SchemaList": "Lists the schemas of a namespace.",
     "SchemaCheck": "Lists the stored values of a prefix that do not match its schema, or a proposed one. It changes nothing.",
     "SchemaValidate": "Validates a value against the schemas of a key, without writing it. It needs the permission to write the key.",
+    "SchemaValidateBatch": "Validates up to 4,096 values, as many as one transaction writes. It needs the permission to read all the keys, or to write them all.",
     "SchemaDelete": "Deletes the schema of a prefix, with all its versions. Succeeds even if none exists.",
     "SinkAdd": "Adds a sink, which delivers changes to a destination at least once. Its cursor delays the compaction of history by up to 24 hours or 10 million revisions. The sink delivers only keys that the caller may read. Fails with CONDITION_FAILED if a sink of this name has different settings.",
     "SinkGet": "Shows a sink, its state and its lag. Fails with KEY_NOT_FOUND if it does not exist.",
@@ -479,6 +480,8 @@ export const declarationTexts = (): DeclarationTexts => ({
     "SchemaValidateRequest.namespace": "The namespace of the key. Default: \"default\".",
     "SchemaValidateResponse.has_schema": "Whether a schema applies to the key.",
     "SchemaValidateResponse.violation": "The first schema violation, or unset if the value is valid.",
+    "SchemaValidateBatchRequest.namespace": "The namespace of the keys. Default: \"default\".",
+    "SchemaValidateBatchResponse.violations": "The first violation of each invalid value, in the order of the entries. Empty if all values are valid.",
     "SchemaDeleteRequest.namespace": "The namespace of the schema. Default: \"default\".",
     "SchemaDeleteRequest.prefix": "The key prefix that the schema applies to. Empty means the whole namespace.",
     "Quota": "The limits of a namespace, and its usage. History does not count.",
@@ -1228,6 +1231,16 @@ export const declarationTexts = (): DeclarationTexts => ({
       {
         "key": "users/ada",
         "json": {}
+      }
+    ],
+    "SchemaValidateBatch": [
+      {
+        "entries": [
+          {
+            "key": "users/ada",
+            "json": {}
+          }
+        ]
       }
     ],
     "SchemaDelete": [

@@ -1622,6 +1622,22 @@ export interface SchemaValidateResponse {
   readonly violation: SchemaViolation | undefined;
 }
 
+export interface SchemaValidateEntry {
+  readonly key: string;
+  readonly value: Uint8Array;
+}
+
+export interface SchemaValidateBatchRequest {
+  /** The namespace of the keys. Default: "default". */
+  readonly namespace: string;
+  readonly entries: readonly SchemaValidateEntry[];
+}
+
+export interface SchemaValidateBatchResponse {
+  /** The first violation of each invalid value, in the order of the entries. Empty if all values are valid. */
+  readonly violations: readonly SchemaViolation[];
+}
+
 export interface SchemaDeleteRequest {
   /** The namespace of the schema. Default: "default". */
   readonly namespace: string;

@@ -849,6 +849,17 @@ const SchemaValidateResponse = message('SchemaValidateResponse', [
   ['has_schema', 1, 'bool', 'one'],
   ['violation', 2, SchemaViolation, 'optional'],
 ]);
+const SchemaValidateEntry = message('SchemaValidateEntry', [
+  ['key', 1, 'text', 'required'],
+  ['value', 2, 'bytes', 'required'],
+], (): messages.SchemaValidateEntry => ({ key: '', value: NO_BYTES }));
+const SchemaValidateBatchRequest = message('SchemaValidateBatchRequest', [
+  ['namespace', 1, 'text', 'one', 'NAMESPACE'],
+  ['entries', 2, SchemaValidateEntry, 'list'],
+], (): messages.SchemaValidateBatchRequest => ({ namespace: '', entries: [] }));
+const SchemaValidateBatchResponse = message('SchemaValidateBatchResponse', [
+  ['violations', 1, SchemaViolation, 'list'],
+]);
 const SchemaDeleteRequest = message('SchemaDeleteRequest', [
   ['namespace', 1, 'text', 'one', 'NAMESPACE'],
   ['prefix', 2, 'text', 'one', 'GUARD_MAY_BE_EMPTY'],
@@ -2210,6 +2221,17 @@ export const operations = {
     request: SchemaValidateRequest,
     reply: SchemaValidateResponse,
   } as Operation<messages.SchemaValidateRequest, messages.SchemaValidateResponse>,
+  /**
+   * Validates up to 4,096 values, as many as one transaction writes. It needs the permission to read all the keys, or to
+   * write them all.
+   */
+  SchemaValidateBatch: {
+    name: 'SchemaValidateBatch',
+    path: '/kvstore.v1.KVStore/SchemaValidateBatch',
+    routes: [{"method":"POST","path":"/api/v1/batch/validate","body":"*","answer":""}],
+    request: SchemaValidateBatchRequest,
+    reply: SchemaValidateBatchResponse,
+  } as Operation<messages.SchemaValidateBatchRequest, messages.SchemaValidateBatchResponse>,
   /** Deletes the schema of a prefix, with all its versions. Succeeds even if none exists. */
   SchemaDelete: {
     name: 'SchemaDelete',
