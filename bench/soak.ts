@@ -7,7 +7,7 @@ import { spawn } from 'node:child_process';
 import { basename, dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { DataSet, type DataSetOptions } from './engine/data-set.ts';
+import { DataSet, type DataSetOptions } from './load/data-set.ts';
 import { restCaller } from './load/calls.ts';
 import type { SoakCount } from './load/soak-program.ts';
 import { filesBelow } from './measure/disk-use.ts';

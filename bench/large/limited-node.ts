@@ -4,7 +4,7 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MemoryCgroup } from '../../test/support/host/memory-cgroup.ts';
-import { evictFiles, syncFiles } from '../engine/page-cache.ts';
+import { evictFiles, syncFiles } from './page-cache.ts';
 import { diskTraffic } from '../measure/disk-use.ts';
 import { metricsOf } from '../measure/metrics.ts';
 import { cpuMicros, memory } from '../measure/process-usage.ts';

@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvClient } from '@kvstore/client';
 import { crash } from '@kvstore/std';
-import { DataSet, type DataSetOptions } from '../engine/data-set.ts';
+import { DataSet, type DataSetOptions } from './data-set.ts';
 
 export interface SoakCount {
   readonly answered: number;

@@ -1,9 +1,7 @@
 /**
  * Keys and values that are generated on demand, identically in every process. Keys are text, and
- * sort in numeric order. Values are pieces of JSON records; `compression` says how well they
- * compress.
+ * sort in numeric order. Values are pieces of JSON records.
  */
-import { constants, zstdCompressSync } from 'node:zlib';
 import { SeededRandom } from '@kvstore/std';
 
 export interface DataSetOptions {
@@ -12,13 +10,6 @@ export interface DataSetOptions {
   readonly valueBytes: readonly [number, number];
 }
 
-/** A key and value in the form that all stores accept. */
-export interface Pair {
-  readonly key: Buffer;
-  readonly value: Buffer;
-}
-
-const FASTEST = { params: { [constants.ZSTD_c_compressionLevel]: 1 } };
 const SEED = 20_260_101;
 const POOL_BYTES_MIN = 4 * 1024 * 1024;
 const KEY_START = Buffer.from('user/');
@@ -41,12 +32,7 @@ export class DataSet {
 
   /** A key has 16 to 32 bytes. */
   key(at: number): Buffer {
-    return keyOf(2 * at);
-  }
-
-  /** A key that no store has, between `key(at)` and the next one. */
-  missingKey(at: number): Buffer {
-    return keyOf(2 * at + 1);
+    return keyOf(at);
   }
 
   /** Each version of a key has a different value. */
@@ -72,25 +58,6 @@ export class DataSet {
       }
     } while (found >= this.keys);
     return found;
-  }
-
-  /** The compression ratio of zstd at its fastest level, on 16 KiB blocks of entries. */
-  get compression(): number {
-    let plain = 0;
-    let compressed = 0;
-    for (let block = 0; block < 16; block++) {
-      const parts: Buffer[] = [];
-      let bytes = 0;
-      for (let at = block * 1_000; bytes < 16_384; at++) {
-        for (const part of [this.key(at), this.value(at, 0)]) {
-          parts.push(part);
-          bytes += part.length;
-        }
-      }
-      plain += bytes;
-      compressed += zstdCompressSync(Buffer.concat(parts), FASTEST).length;
-    }
-    return plain / compressed;
   }
 }
 

@@ -4,8 +4,8 @@ import { DataSet } from './data-set.ts';
 const data = new DataSet({ keys: 1_000, valueBytes: [16, 128] });
 const all = Array.from({ length: data.keys }, (_, at) => at);
 
-test('keys sort in numeric order, with a missing key after each', () => {
-  const keys = all.flatMap((at) => [data.key(at), data.missingKey(at)]);
+test('keys sort in numeric order', () => {
+  const keys = all.map((at) => data.key(at));
   expect(keys.toSorted(compareBytes)).toEqual(keys);
   expect(Math.min(...keys.map(({ length }) => length))).toBe(16);
   expect(Math.max(...keys.map(({ length }) => length))).toBe(32);
@@ -24,9 +24,4 @@ test('values are the same in every process, differ by version, and keep to their
   expect(data.value(7, 3)).not.toEqual(data.value(7, 4));
   expect(Math.min(...lengths)).toBe(16);
   expect(Math.max(...lengths)).toBe(128);
-});
-
-test('entries compress about as JSON does', () => {
-  expect(data.compression).toBeGreaterThan(2.5);
-  expect(data.compression).toBeLessThan(5);
 });
