@@ -12,7 +12,7 @@ RUN mkdir /manifests && cp --parents package.json package-lock.json */*/package.
 FROM node:26-slim AS build
 WORKDIR /app
 COPY --from=manifests /manifests ./
-# Without install scripts: the only one that matters fetches Node.js, which the image has.
+# Without install scripts, because `prepare` needs the sources.
 RUN npm ci --ignore-scripts
 COPY . .
 RUN node scripts/bundle.mjs && node scripts/build-example.mjs dist/package/examples

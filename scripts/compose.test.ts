@@ -304,7 +304,7 @@ test('secrets are made once, and no two are the same', () => {
 });
 
 test('the image has the Node.js that the workspace needs', () => {
-  const major = /need = \[(\d+),/.exec(read('scripts/guard.cjs'))?.[1];
+  const major = /"node": ">=(\d+)/.exec(read('package.json'))?.[1];
   const bases = [...read('Dockerfile').matchAll(/^FROM (\S+)/gm)].map(([, base]) => base);
   expect(new Set(bases)).toEqual(new Set([`node:${major}-slim`]));
 });

@@ -1,13 +1,9 @@
-/**
- * Tests that the launcher of the installed package finds a suitable Node.js, using fake node and
- * npm programs on PATH.
- */
+/** Tests the launcher of the installed package, with a fake node program on PATH. */
 import { spawnSync } from 'node:child_process';
 import {
   copyFileSync,
   mkdirSync,
   mkdtempSync,
-  readdirSync,
   readFileSync,
   rmSync,
   symlinkSync,
@@ -19,7 +15,6 @@ import { join } from 'node:path';
 const root = join(import.meta.dirname, '..');
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 const source = read('scripts/kvstore.bin');
-const tested = /^kv_tested=(.*)$/m.exec(source)?.[1];
 
 let directory: string;
 
@@ -37,6 +32,7 @@ beforeEach(() => {
   copyFileSync(join(root, 'scripts/kvstore.bin'), join(directory, 'package/scripts/kvstore.bin'));
   symlinkSync('../package/scripts/kvstore.bin', join(directory, 'links/kvstore'));
   writeFileSync(join(directory, 'package/dist/package/dist/cli/main.js'), '');
+  script('bin/node', nodeOf('v26.15.0'));
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
@@ -48,45 +44,24 @@ function kvstore(...words: readonly string[]) {
   return { status, out: stdout.trim(), notices: stderr.trim().split('\n').filter(Boolean) };
 }
 
-test.each(['v26.10.0', 'v26.15.1', 'v27.0.0'])('Node.js %s from PATH is used', (version) => {
+test.each(['v26.15.0', 'v27.0.0'])('Node.js %s from PATH is used', (version) => {
   script('bin/node', nodeOf(version));
   const { status, out, notices } = kvstore('start', '--data-dir', 'a b');
   expect([status, notices]).toEqual([0, []]);
   expect(out).toMatch(new RegExp(`^${version} .*/dist/cli/main.js start --data-dir a b$`));
 });
 
-/** A fake npm that installs the requested Node.js version. The shell code in `refuse` runs first. */
-const npmOf = (refuse = ''): string =>
-  `for last; do :; done; ${refuse}
-   d="$3/node_modules/\${last%@*}/bin"; mkdir -p "$d"; v=v\${last##*[@^]}
-   printf '%s\\n' '#!/bin/sh' "[ \\"\\$1\\" = --version ] && echo $v || echo \\"$v \\$*\\"" > "$d/node"; chmod +x "$d/node"`;
-
-test.each(['v20.20.2', 'v24.23.0', 'v26.9.0'])(
-  'instead of %s the tested release is fetched, once',
-  (old) => {
-    script('bin/node', nodeOf(old));
-    script('bin/npm', npmOf());
-    const first = kvstore('start');
-    expect(first.notices).toEqual([expect.stringContaining(`found ${old}: fetching it`)]);
-    expect(first.out).toMatch(new RegExp(`^v${tested} .* start$`));
-    rmSync(join(directory, 'bin/npm'));
-    expect(kvstore('start')).toEqual({ ...first, notices: [] });
-  },
-);
-
-test('a machine that the tested release has no package for gets another suitable release', () => {
-  script('bin/node', nodeOf('v20.20.2'));
-  script('bin/npm', npmOf(`case $last in *@${tested}) exit 1 ;; esac`));
-  expect(kvstore('start').out).toMatch(/^v26\.10 .* start$/);
-});
-
-test('when Node.js cannot be fetched, the last line says what to do', () => {
-  script('bin/node', nodeOf('v20.20.2'));
-  script('bin/npm', 'exit 1');
-  const { status, out, notices } = kvstore('start');
-  expect([status, out]).toEqual([1, '']);
-  expect(notices.at(-1)).toContain('Install Node.js 26.10 or later');
-  expect(readdirSync(join(directory, 'package/dist/package'))).toEqual(['dist']);
+test.each([
+  ['v20.20.2', nodeOf('v20.20.2')],
+  ['v26.9.0', nodeOf('v26.9.0')],
+  ['none', 'exit 127'],
+])('if the Node.js is %s, one line says what to install', (found, node) => {
+  script('bin/node', node);
+  expect(kvstore('start')).toEqual({
+    status: 1,
+    out: '',
+    notices: [expect.stringContaining(`needs Node.js 26.15 or later, found ${found}. Install`)],
+  });
 });
 
 test('in a Windows shell, the launcher suggests WSL 2', () => {
@@ -105,7 +80,7 @@ test('a package that was not built says so', () => {
 });
 
 test("a program in the foreground of npm's shell is asked to exit with that shell", () => {
-  script('bin/node', `[ "$1" = --version ] && echo v26.10.0 || echo "shell $KV_SHELL"`);
+  script('bin/node', `[ "$1" = --version ] && echo v26.15.0 || echo "shell $KV_SHELL"`);
   const run = (npm_lifecycle_script: string) => {
     const { pid, stdout } = spawnSync('sh', ['-c', npm_lifecycle_script], {
       env: { ...env(), npm_lifecycle_script },
@@ -123,17 +98,14 @@ test("a program in the foreground of npm's shell is asked to exit with that shel
 test('the launcher changes no inherited variable', () => {
   const inherited = { version: 'a', node: 'b', program: 'c', package: 'd' };
   const print = 'echo $version $node $program $package';
-  script('bin/node', `[ "$1" = --version ] && echo v26.10.0 || ${print}`);
+  script('bin/node', `[ "$1" = --version ] && echo v26.15.0 || ${print}`);
   const { stdout } = spawnSync('sh', ['-c', 'kvstore lock'], { env: { ...env(), ...inherited } });
   expect(String(stdout)).toBe('a b c d\n');
 });
 
-test('the launcher requires the same Node.js as the entry guard, and fetches the pinned version', () => {
-  const [, major, minor] = /need = \[(\d+), (\d+)\]/.exec(read('scripts/guard.cjs')) ?? [];
+test('the launcher requires the same Node.js as the package', () => {
+  const [, major, minor] = /"node": ">=(\d+)\.(\d+)"/.exec(read('package.json')) ?? [];
   expect(source).toContain(`kv_needed_major=${major} kv_needed_minor=${minor}\n`);
-  expect(read('scripts/prepare.mjs')).toContain(
-    `PINNED = '${tested}';\nconst OLDEST = '${major}.${minor}';`,
-  );
 });
 
 test('the launcher has the extension by which Yarn knows that it is not JavaScript', () => {

@@ -1,5 +1,5 @@
 /** Checks that each layer rule catches a seeded violation. */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
@@ -135,15 +135,5 @@ describe('the layer rules', () => {
 
   test.each(Object.entries(SEEDS))('%s catches a seeded violation', (rule, [file]) => {
     expect(broken.get(file)).toContain(rule);
-  });
-
-  test('the entry guard explains a too old node in one line', () => {
-    const guard = join(root, 'scripts/guard.cjs');
-    const old = `Object.defineProperty(process.versions, 'node', { value: '20.1.0' }); require(${JSON.stringify(guard)});`;
-    const { status, stderr } = spawnSync(process.execPath, ['-e', old], { encoding: 'utf8' });
-    expect(status).toBe(1);
-    expect(stderr.trim().split('\n')).toHaveLength(1);
-    expect(stderr).toContain('needs Node.js >= 26.10');
-    expect(execFileSync(process.execPath, [guard], { encoding: 'utf8' })).toBe('');
   });
 });

@@ -29,7 +29,7 @@ export interface Store extends AsyncDisposable {
   close(): Promise<void>;
 }
 
-/** The launcher finds a Node.js that can run the store, because the caller's may not be able to. */
+/** The launcher runs the store on Node.js, also if the caller runs on Bun or Deno. */
 const LAUNCHER = join(import.meta.dirname, '../../../scripts/kvstore.bin');
 
 /**

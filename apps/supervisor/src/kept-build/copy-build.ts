@@ -34,22 +34,9 @@ export function isInCheckout(root: string): boolean {
   return existsSync(join(root, '../inputs.json'));
 }
 
-export function copyBuild({ node, root }: Build, to: string): void {
-  // `scripts/kvstore.bin` may have downloaded a `node` executable into the package, where an update
-  // can replace it. Include that executable only if this build runs on it.
-  const isOwnNode = node === join(root, 'node');
-  for (const name of readdirSync(root)) {
-    if (name !== 'node' || isOwnNode) linkAll(join(root, name), join(to, name));
-  }
+export function copyBuild({ root }: Build, to: string): void {
+  linkAll(root, to);
   copyAddons(join(root, 'package.json'), to);
-  try {
-    // In a checkout, Node.js is outside the package. Link it too, because `npm ci` deletes it
-    // before reinstalling it.
-    if (isInCheckout(root)) linkSync(node, join(to, 'node'));
-  } catch {
-    // Linking fails for the system's Node.js, or across disks. The build then uses the original
-    // executable: it is too large to copy, and `npm ci` does not touch it.
-  }
 }
 
 /**

@@ -1,7 +1,6 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
-  copyFileSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -65,8 +64,11 @@ const holder = `
 const words = ['--conditions=kvstore-source', '--input-type=module-typescript', '-e', holder];
 
 /** Runs a supervisor until it exits, and returns the path of the build that it kept. */
-const keptFor = (node = process.execPath): string =>
-  spawnSync(node, [...words, `${root}/`, folder], { input: '', encoding: 'utf8' }).stdout.trim();
+const keptFor = (): string =>
+  spawnSync(process.execPath, [...words, `${root}/`, folder], {
+    input: '',
+    encoding: 'utf8',
+  }).stdout.trim();
 
 test('the kept build does not change while the cluster runs, and the next start uses the new build', async () => {
   buildInCheckout('old');
@@ -96,35 +98,26 @@ test("if the build cannot be kept, the checkout's build runs, with a notice", ()
   ]);
 });
 
-/** Simulates `npm install`, including a Node.js binary that the package has downloaded. */
-function installPackage(text: string): void {
-  writePackage(text);
-  copyFileSync(process.execPath, join(root, 'node'));
-}
-
 test('a complete copy of the installed package is kept with the cluster until the next start', () => {
-  installPackage('old');
-  const node = join(root, 'node');
-  const kept = keptFor(node);
+  writePackage('old');
+  const kept = keptFor();
   expect(kept).toBe(join(folder, 'running/build'));
-  installPackage('new');
-  rmSync(node);
+  writePackage('new');
   expect(textsIn(kept)).toEqual(['old', 'old', 'old']);
-  const { stdout } = spawnSync(join(kept, 'node'), ['--version'], { encoding: 'utf8' });
-  expect(stdout.trim()).toBe(process.version);
   keptFor();
   expect(textsIn(kept)).toEqual(['new', 'new', 'new']);
 });
 
 test("the installed build runs if the cluster's disk is full or cannot execute programs", () => {
-  installPackage('old');
+  writePackage('old');
+  write('large', 'x'.repeat(2_000_000));
   for (const [options, reason] of [
     ['size=1m', /^anything installed while the cluster runs .*ENOSPC/],
     ['size=1g,noexec', /^anything installed while the cluster runs .*noexec/],
   ] as const) {
     const { unmount } = mountTmpfs(folder, options);
     try {
-      const [notice, place] = keptFor(join(root, 'node')).split('\n');
+      const [notice, place] = keptFor().split('\n');
       expect(notice).toMatch(reason);
       expect(place).toBe(`${root}/`);
       expect(existsSync(join(folder, 'running/build'))).toBe(false);

@@ -87,9 +87,7 @@ async function ensureCopy(from: Build, packageCopyDir: string): Promise<Build> {
     copy(from, buildDir);
     writeFileSync(fingerprintFile, fingerprint);
   }
-  // A copy does not always include Node.js (see `copyBuild`). The original executable is then used.
-  const node = join(buildDir, 'node');
-  return { node: isExecutable(node) ? node : from.node, root: buildDir };
+  return { node: from.node, root: buildDir };
 }
 
 /** Removes a partial copy on failure, because it would only waste space. */
@@ -102,7 +100,7 @@ function copy(from: Build, to: string): void {
   }
 }
 
-/** Throws if programs cannot be run from `path`, as on a `noexec` mount. */
+/** Throws if addons cannot be loaded from `path`, as on a `noexec` mount. */
 function requireExecutableDir(path: string): string {
   mkdirSync(path, { recursive: true });
   const probe = join(path, 'probe');
