@@ -184,7 +184,7 @@ module.exports = {
       from: { path: '^libs/[^/]+/(std|raft|lsm|state-machine)/src', pathNot: TEST },
       to: {
         // The checksums are pure functions.
-        pathNot: 'node_modules/hash-wasm/',
+        pathNot: 'node_modules/hash-wasm/|^(node:|)zlib$',
         dependencyTypes: [
           'core',
           'npm',

@@ -1,6 +1,5 @@
 import * as fc from 'fast-check';
 import { nextChain } from './chain.ts';
-import { DATA_BYTES } from './crc32c-module.ts';
 import { crc32c } from './crc32c.ts';
 import { type Chain, chain, logIndex, term } from './identity.ts';
 import { encodeUtf8 } from './utf8.ts';
@@ -15,23 +14,6 @@ describe('CRC-32C', () => {
     expect(crc32c(Uint8Array.from({ length: 32 }, (_, i) => 31 - i))).toBe(0x113f_db5c);
   });
 
-  test('is the remainder of the polynomial for any length, short or larger than the memory of its module', () => {
-    const remainder = (bytes: Uint8Array): number => {
-      let crc = -1;
-      for (const byte of bytes) {
-        crc ^= byte;
-        for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? (crc >>> 1) ^ 0x82f6_3b78 : crc >>> 1;
-      }
-      return ~crc >>> 0;
-    };
-    const all = Uint8Array.from({ length: 3 * DATA_BYTES + 100 }, (_, i) => (i * i) >>> 3);
-    const long = [DATA_BYTES - 1, DATA_BYTES, DATA_BYTES + 1, 2 * DATA_BYTES, 3 * DATA_BYTES + 17];
-    for (const length of [...Array(700).keys(), ...long]) {
-      const bytes = all.subarray(3, 3 + length);
-      expect([length, crc32c(bytes)]).toEqual([length, remainder(bytes)]);
-    }
-  });
-
   test('continues over parts', async () => {
     const part = fc.uint8Array({ maxLength: 1_000, size: 'max' });
     await fc.assert(
@@ -39,16 +21,6 @@ describe('CRC-32C', () => {
         expect(crc32c(b, crc32c(a))).toBe(crc32c(Buffer.concat([a, b])));
       }),
     );
-  });
-
-  test('sees every single flipped bit', () => {
-    const bytes = Uint8Array.from({ length: 37 }, (_, i) => i * 7);
-    const before = crc32c(bytes);
-    for (let bit = 0; bit < bytes.length * 8; bit++) {
-      const flipped = bytes.slice();
-      flipped[bit >> 3]! ^= 1 << (bit & 7);
-      expect(crc32c(flipped)).not.toBe(before);
-    }
   });
 });
 

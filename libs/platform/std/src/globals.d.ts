@@ -1,6 +1,6 @@
 /**
- * The platform globals that the pure libs use: the Encoding Standard, and what `wasm.ts` needs
- * of WebAssembly. Every engine has them, and they are pure.
+ * The platform globals that the pure libs use: the Encoding Standard, what `wasm.ts` needs
+ * of WebAssembly, and one checksum of Node.js. All are pure.
  */
 declare class TextEncoder {
   encode(text: string): Uint8Array<ArrayBuffer>;
@@ -11,6 +11,9 @@ declare class TextDecoder {
     options?: { readonly fatal?: boolean; readonly ignoreBOM?: boolean },
   );
   decode(bytes: Uint8Array): string;
+}
+declare module 'node:zlib' {
+  export function crc32c(bytes: Uint8Array, seed: number): number;
 }
 declare namespace WebAssembly {
   class Module {

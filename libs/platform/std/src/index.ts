@@ -1,7 +1,7 @@
 /**
  * std: what all layers use. Assertions, names and positions, bytes, checksums, seeded randomness,
- * and the ports for time and files. Pure: no `node:*`, no dependency, no global state except
- * memoization caches.
+ * and the ports for time and files. Pure: no `node:*` or dependency except for checksums, and no
+ * global state except memoization caches.
  */
 export {
   hostPort,

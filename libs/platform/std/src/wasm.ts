@@ -21,31 +21,23 @@ export const WASM_PAGE_BYTES = 64 * 1024;
 export const Op = {
   block: 0x02,
   loop: 0x03,
-  if: 0x04,
   end: 0x0b,
   br: 0x0c,
   brIf: 0x0d,
   localGet: 0x20,
   localSet: 0x21,
   load: 0x28,
-  load64: 0x29,
   loadByte: 0x2d,
   store: 0x36,
-  store64: 0x37,
   const: 0x41,
-  const64: 0x42,
   isZero: 0x45,
-  isLess: 0x49,
   isAtMost: 0x4d,
   add: 0x6a,
-  multiply: 0x6c,
   and: 0x71,
   or: 0x72,
   xor: 0x73,
   shiftLeft: 0x74,
   shiftRight: 0x76,
-  rotateLeft: 0x77,
-  xor64: 0x85,
 } as const;
 
 export interface WasmFunction {
@@ -96,14 +88,6 @@ export function store(address: Code, value: Code): Code {
   return [...address, ...value, Op.store, /* alignment */ 0, /* offset */ 0];
 }
 
-export function load64(address: Code, offset: number): Code {
-  return [...address, Op.load64, /* alignment */ 0, ...unsignedLeb128(offset)];
-}
-
-export function store64(address: Code, offset: number, value: Code): Code {
-  return [...address, ...value, Op.store64, /* alignment */ 0, ...unsignedLeb128(offset)];
-}
-
 export function binary(operation: number, left: Code, right: Code): Code {
   return [...left, ...right, operation];
 }
@@ -122,10 +106,6 @@ export function local(number: number): Local {
     get: [Op.localGet, number],
     set: (value) => [...value, Op.localSet, number],
   };
-}
-
-export function ifThen(condition: Code, ...steps: readonly Code[]): Code {
-  return [...condition, Op.if, NO_RESULT, ...steps.flat(), Op.end];
 }
 
 /**
