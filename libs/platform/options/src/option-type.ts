@@ -3,7 +3,7 @@
  * describes it. A number or boolean from YAML is converted to text before it is parsed.
  */
 import { isIP } from 'node:net';
-import { isNodeId, parseDuration, parseHostPort, parseJsonText } from '@kvstore/std';
+import { isNodeId, parseDuration, parseHostPort } from '@kvstore/std';
 import { parseByteSize } from './units.ts';
 import { HOST_EXPECTED, hostValue } from './host-value.ts';
 
@@ -102,7 +102,7 @@ function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
 
 function parseJsonOrKeepText(text: string): unknown {
   try {
-    return parseJsonText(text);
+    return JSON.parse(text);
   } catch {
     return text;
   }

@@ -96,13 +96,7 @@ export { xxh32 } from './xxh32.ts';
 export { zstdFrames } from './zstd-frames.ts';
 export { manualPage } from './manual-page.ts';
 export { skipJsonSpace, skipJsonString, skipJsonValue, visitJsonMembers } from './json-text.ts';
-export {
-  type ExactNumber,
-  isExactNumber,
-  parseExactJson,
-  parseJsonText,
-  WHOLE_TEXT,
-} from './parse-json-text.ts';
+export { type ExactNumber, isExactNumber, parseExactJson, WHOLE_TEXT } from './parse-json-text.ts';
 export { type Share, ShareUsage } from './share.ts';
 export { ByteSemaphore, type Permit } from './byte-semaphore.ts';
 export { roughDuration } from './rough-duration.ts';

@@ -1,37 +1,10 @@
 import * as fc from 'fast-check';
-import { parseExactJson, parseJsonText } from './parse-json-text.ts';
+import { parseExactJson } from './parse-json-text.ts';
 
-test('a name with an escape is not confused with a name from an earlier text', () => {
-  const earlier = parseJsonText('{"a":1,"por\\\\":1}');
-  const later = parseJsonText('{"a":1,"por\\u0074":"x"}');
-  expect([earlier, later]).toEqual([
-    { a: 1, 'por\\': 1 },
-    { a: 1, port: 'x' },
-  ]);
-});
-
-test('random values with escaped names are read as they were written', async () => {
-  const name = fc.constantFrom('a', '\\', '"', '\n', 'a\\', 'a"', '\\":', '__proto__', '1');
-  const { value } = fc.letrec((tie) => ({
-    value: fc.oneof(
-      { maxDepth: 3 },
-      name,
-      fc.jsonValue({ maxDepth: 1 }),
-      fc.array(tie('value')),
-      fc.dictionary(name, tie('value')),
-    ),
-  }));
-  const roundTrip = fc.property(value, fc.nat(1), (written, indent) => {
-    const text = JSON.stringify(written, null, indent);
-    expect(JSON.stringify(parseJsonText(text), null, indent)).toBe(text);
-  });
-  await fc.assert(roundTrip, { numRuns: 1_000 });
-});
-
-test('a text with escaped names may have any depth, and its syntax is checked', () => {
-  const deep = `${'['.repeat(50_000)}{"\\n" :1}${']'.repeat(50_000)}`;
-  expect(Array.isArray(parseJsonText(deep))).toBe(true);
-  expect(() => parseJsonText('{"\\n":1,}')).toThrow(/JSON/);
+test('a text may have any depth, and its syntax is checked', () => {
+  const deep = `${'['.repeat(50_000)}1.0${']'.repeat(50_000)}`;
+  expect(Array.isArray(parseExactJson(deep))).toBe(true);
+  expect(() => parseExactJson('{"a":1.0,}')).toThrow(/JSON/);
 });
 
 test.each(['9007199254740993', '-0', '1.10', '1E2', '1e999', '0.0000001', '1.5'])(

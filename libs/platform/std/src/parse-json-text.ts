@@ -1,12 +1,6 @@
 /**
- * Parses user-supplied JSON. `JSON.parse` alone falls short in two ways:
- *   - It is unsafe in Node.js 26.10: if a member name contains a backslash escape, `JSON.parse`
- *     may return a name from a previously parsed text instead (nodejs/node#63785). Both parsers
- *     here avoid that.
- *   - It rewrites some numbers and reorders some members. `parseExactJson` also avoids that.
- *
- * For an affected text, `JSON.parse` only checks the syntax, and the value is built here.
- * `parseJsonText` and `parseExactJson` throw the `SyntaxError` of `JSON.parse`.
+ * `JSON.parse` rewrites some numbers and reorders some members. For such a text it only checks the
+ * syntax, and the value is built here.
  */
 import { skipJsonString, skipJsonValue, unquote } from './json-text.ts';
 
@@ -26,8 +20,6 @@ export const WHOLE_TEXT = '';
 
 export const isExactNumber = isRawJSON;
 
-/** Matches a member name that contains an escape, with rare false positives. */
-const ESCAPED_NAME = /\\.[^"\\]*"\s*:/;
 /**
  * Matches the numbers that parsing may change, which is all except short integers. May also match
  * inside strings.
@@ -39,25 +31,18 @@ const POSSIBLY_LOSSY_NUMBER = /(?:^|[:,[])\s*((?:-0|-?\d+[.eE]|-?\d{16})[\d.eE+-
  */
 const INTEGER_NAME = /(?:"\d+|\\u003\d+)"\s*:/;
 
-export function parseJsonText(text: string): unknown {
-  const value: unknown = JSON.parse(text);
-  return text.includes('\\') && ESCAPED_NAME.test(text)
-    ? buildValue(text, /* isExact */ false)
-    : value;
-}
-
 /**
  * Parses JSON so that numbers and member order survive a round trip. A number that JavaScript would
  * rewrite, such as `1.10` or `9007199254740993`, becomes an `ExactNumber`. Members keep their order
  * even if their names are integers. If `within` is a member name, only the values of such members
- * are parsed this way.
+ * are parsed this way. Throws the `SyntaxError` of `JSON.parse`.
  */
 export function parseExactJson(text: string, within = WHOLE_TEXT): unknown {
   // The member's name may also be spelled with Unicode escapes.
   const mayHaveMember =
     within === WHOLE_TEXT || text.includes(`"${within}"`) || text.includes('\\u00');
   const mayBeLossy = mayHaveMember && (hasLossyNumber(text) || INTEGER_NAME.test(text));
-  if (!mayBeLossy) return parseJsonText(text);
+  if (!mayBeLossy) return JSON.parse(text);
   // `buildValue` needs valid JSON, so let `JSON.parse` check the syntax first.
   JSON.parse(text);
   return buildValue(text, within === WHOLE_TEXT, within);

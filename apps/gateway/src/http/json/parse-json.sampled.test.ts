@@ -34,27 +34,6 @@ function reference(text: string): unknown {
   return text.replaceAll(STRING, '').split(':').length - 1 === names ? value : REFUSED;
 }
 
-/**
- * The `JSON.parse` of Node 24 can misread a name with an escape: once it has seen `{"a":1,"\\":2}`,
- * it reads `{"a":1,"\u0062":2}` with the same names. Such a text has no reference result. The wrong
- * name has a backslash, which no field or tag has, so a request is refused.
- */
-function isMisreadByNode(text: string): boolean {
-  const names: string[] = [];
-  try {
-    // Parse twice, because the misleading name may be in this same text.
-    JSON.parse(text);
-    JSON.parse(text, (_name, each: unknown) => {
-      if (typeof each === 'object' && !Array.isArray(each)) names.push(...Object.keys(each ?? {}));
-      return each;
-    });
-  } catch {
-    return false;
-  }
-  const written = text.match(STRING)?.map((each): unknown => JSON.parse(each));
-  return names.some((name) => !written?.includes(name));
-}
-
 function depthOf(value: unknown): number {
   if (typeof value !== 'object' || value === null) return 0;
   return 1 + Math.max(0, ...Object.values(value).map(depthOf));
@@ -66,7 +45,6 @@ test('random and mutated JSON is read as JSON.parse reads it, in every encoding'
     const bytes = jsonLike(dice);
     if (!isUtf8(bytes)) return expect(ours(bytes)).toBe(REFUSED);
     const text = bytes.toString().replace(/^\uFEFF/, '');
-    if (isMisreadByNode(text)) return;
     const expected = reference(text);
     const wide = (): Buffer => Buffer.from(`\uFEFF${text}`, 'utf16le');
     const sent = dice.pick([bytes, Buffer.from(`\uFEFF${text}`), wide(), wide().swap16()]);
@@ -81,7 +59,7 @@ test('the nesting depth of a long body matches that of JSON.parse', async () => 
   await forSeeds(amount(400, 2_000), (dice) => {
     const inner = jsonLike(dice).toString();
     const value = reference(inner);
-    if (value === REFUSED || isMisreadByNode(inner)) return;
+    if (value === REFUSED) return;
     const isTooDeep = dice.oneIn(2);
     const levels = NESTING_MAX - depthOf(value) + (isTooDeep ? 1 : 0);
     const text = '['.repeat(levels) + inner + ']'.repeat(levels);

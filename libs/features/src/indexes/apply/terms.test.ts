@@ -9,18 +9,9 @@ const POINTERS = ['/a', '/0', '/a/a', '/a/0', '/1/a', '/', '/b', '/é', '/😀',
 const strict = new TextDecoder('utf-8', { fatal: true });
 const NOT_JSON = Symbol('not JSON');
 
-const hexOf = (text: string): string => Buffer.from(text, 'utf16le').toString('hex');
-
-/**
- * Parses JSON with all strings converted to hexadecimal. Why: `JSON.parse` of Node.js 24 reads an
- * escaped name as a backslash if an earlier object had that name at the same place.
- */
 function parsed(bytes: Uint8Array): unknown {
   try {
-    const text = strict.decode(bytes);
-    JSON.parse(text);
-    const plain = (token: string): string => `"${hexOf(JSON.parse(token) as string)}"`;
-    return JSON.parse(text.replaceAll(/"(?:[^"\\]|\\.)*"/g, plain));
+    return JSON.parse(strict.decode(bytes));
   } catch {
     return NOT_JSON;
   }
@@ -29,7 +20,7 @@ function parsed(bytes: Uint8Array): unknown {
 function memberOf(document: unknown, pointer: string): unknown {
   let value = document;
   for (const segment of pointer.split('/').slice(1)) {
-    const name = Array.isArray(value) ? segment : hexOf(segment.replace('~1', '/'));
+    const name = Array.isArray(value) ? segment : segment.replace('~1', '/');
     if (typeof value !== 'object' || value === null || !Object.hasOwn(value, name)) {
       return undefined;
     }
@@ -64,9 +55,9 @@ test('the scanner accepts what JSON.parse accepts, and finds the same members', 
       expect(parsed(bytes.subarray(start, scanner.ends[n]))).toEqual(member);
       seen.members += 1;
       if (typeof member !== 'string') continue;
-      const [reader, text] = [readerOf(pointer), Buffer.from(member, 'hex').toString('utf16le')];
+      const reader = readerOf(pointer);
       const lone = `${pointer} has a lone surrogate`;
-      const expected = /\p{Cs}/u.test(text) ? lone : reader.termOfTexts([text]);
+      const expected = /\p{Cs}/u.test(member) ? lone : reader.termOfTexts([member]);
       expect(firstTerm(reader, bytes)).toEqual(expected);
       seen.strings += 1;
     }

@@ -3,7 +3,7 @@
  * parsers disagree about is refused, so that every reader sees the value that was validated.
  */
 import { findDuplicateMemberName } from '@kvstore/api';
-import { type ExactNumber, isExactNumber, parseJsonText } from '@kvstore/std';
+import { type ExactNumber, isExactNumber } from '@kvstore/std';
 import { withLargeIntegers } from './large-integers.ts';
 import type { Mismatch, SchemaSource } from './task.ts';
 
@@ -24,7 +24,7 @@ export function readJson(bytes: Uint8Array, what: string): { readonly json: Json
   let json: Json;
   try {
     text = decoder.decode(bytes);
-    json = parseJsonText(text) as Json;
+    json = JSON.parse(text) as Json;
   } catch (error) {
     if (!(error instanceof SyntaxError)) return refusal('is not JSON: it is not UTF-8');
     const [, place] = /\((line \d+ column \d+)\)$/.exec(error.message) ?? [];
@@ -42,7 +42,7 @@ export function readJson(bytes: Uint8Array, what: string): { readonly json: Json
  * dialect 3 keeps integers of 2^53 and above exact; earlier dialects round them.
  */
 export function parseStoredSchema({ schema, dialect }: SchemaSource): Json {
-  const json = parseJsonText(schema) as Json;
+  const json = JSON.parse(schema) as Json;
   return dialect === 3 ? withLargeIntegers(json, schema) : json;
 }
 

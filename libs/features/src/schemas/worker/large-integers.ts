@@ -21,7 +21,7 @@ const exactTwins = new WeakMap<object, unknown>();
 
 /**
  * Restores the large integers that parsing rounded. `parsed` is the result of
- * `parseJsonText(text)`, and must have finite numbers and a limited depth.
+ * `JSON.parse(text)`, and must have finite numbers and a limited depth.
  */
 export function withLargeIntegers<Value>(parsed: Value, text: string): Value {
   return CONTAINS_LONG_INTEGER.test(text)

@@ -4,7 +4,7 @@
  */
 import { nestingDepthOf, NESTING_MAX, findDuplicateMemberName } from '@kvstore/api';
 import type { ValueRecord } from '@kvstore/state-machine';
-import { isExactNumber, parseJsonText } from '@kvstore/std';
+import { isExactNumber } from '@kvstore/std';
 import { refuseField } from '../operations/fields.ts';
 
 export type Unreadable = 'large' | 'compressed' | 'not_json' | 'too_deep' | 'duplicate_member';
@@ -24,7 +24,7 @@ const UTF8 = new TextDecoder('utf-8', { fatal: true });
 
 export function readStoredJson(
   record: Stored,
-  parse = parseJsonText,
+  parse: (text: string) => unknown = JSON.parse,
 ): { readonly json: unknown } | Unreadable {
   if (record.chunks !== undefined) return 'large';
   if (record.contentEncoding !== undefined) return 'compressed';
