@@ -2,6 +2,7 @@
 import { freePort } from '@kvstore/testing';
 import { testEnv } from './command-line/env.ts';
 import { testEnvWatch } from './command-line/env-watch.ts';
+import { testFirstProcess } from './command-line/first-process.ts';
 import { testFolders } from './command-line/folders.ts';
 import { testImportAndExport } from './command-line/import-export.ts';
 import { testKeys } from './command-line/keys.ts';
@@ -28,3 +29,4 @@ describe('env --watch', () => testEnvWatch(session));
 describe('a chosen namespace', () => testChosenNamespace(session));
 describe('queue', () => testQueues(session));
 describe('lock', () => testLock(session));
+describe('as process 1', () => testFirstProcess(session));

@@ -7,6 +7,7 @@ import { type ClientCommand, runClientCommand, summaryOf } from './client/client
 import { allClientCommands, clientCommandOf } from './client/client-commands.ts';
 import { completion } from './client/completion.ts';
 import { ExitCode, exitCodeOf } from './client/exit-codes.ts';
+import { exitOnSignals } from './client/programs/exit-on-signals.ts';
 import { SESSION_OPTIONS } from './client/session.ts';
 import { refuseInvalidUtf8 } from './invalid-utf8.ts';
 import { type Command, dispatch } from './dispatch.ts';
@@ -22,6 +23,7 @@ export async function runCommandLine(
   argv: readonly string[],
   serviceCommands: readonly Command[],
 ): Promise<void> {
+  if (process.pid === 1) exitOnSignals();
   exitOnOutputError(({ message }) => {
     const error = new CommandError(`cannot write to standard output: ${message}`);
     reportError(error, undefined, wantsJson(argv));

@@ -15,6 +15,8 @@ import {
 import { textTable } from '@kvstore/std';
 import { warnOfInvalidVariables } from '../invalid-utf8.ts';
 import { finishWithoutReader } from '../output-errors.ts';
+import { exitOnSignals } from './programs/exit-on-signals.ts';
+import { reapOrphans } from './programs/reap-orphans.ts';
 import { securityOf, webSocketWith } from './security.ts';
 import { refuseUnusedCredentials, SESSION_OPTIONS, Session } from './session.ts';
 
@@ -171,6 +173,10 @@ export async function runClientCommand(
   if (given.program.length > 0) warnOfInvalidVariables();
   const security = await securityOf(given);
   const session = new Session(given, security, await webSocketWith(security));
+  if (given.program.length > 0) {
+    exitOnSignals();
+    if (process.pid === 1) reapOrphans();
+  }
   if (command.worksOffline?.(given)) return command.run(session, given);
   await Promise.race([command.run(session, given), session.rejectsIfUnreachable]);
 }

@@ -11,7 +11,6 @@ import { escapeControls, notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import type { Row } from '../output.ts';
-import { exitOnSignals } from '../programs/exit-on-signals.ts';
 import { bytesForProgram, toVariableText } from '../programs/program-values.ts';
 import type { ProgramExit, RunOptions } from '../programs/run-program.ts';
 import { startTimeOption } from '../read-point.ts';
@@ -96,7 +95,6 @@ export function createWatchRunner(
   let remaining = given.number('count', 1) ?? Infinity;
   const window = windowOf(given);
   return async (range, options) => {
-    using _signals = program.length > 0 ? exitOnSignals() : undefined;
     const events = kv.watch(range, { ...options, ...window, omitLarge: program.length === 0 });
     const delivered = given.has('latest') ? latestPerKey(events, ({ key }) => key, events) : events;
     for await (const event of delivered) {
@@ -124,7 +122,6 @@ async function watchBatches(
   const options = { current: true, ...windowOf(given) };
   // This request makes the command fail early if no server is running.
   await kv.call('List', { prefix, limit: 1, keys_only: true });
-  using _signals = program.length > 0 ? exitOnSignals() : undefined;
   await using watch = kv.watch({ prefix }, options);
   const states = prefixStates(watch, prefix, given.has('latest'));
   let [isFirst, hasFailed] = [true, false];

@@ -10,7 +10,7 @@
  */
 import type { Config } from '@kvstore/client';
 import { notice } from '../../terminal.ts';
-import { exitOnSignals, TERMINATING } from '../programs/exit-on-signals.ts';
+import { TERMINATING } from '../programs/exit-on-signals.ts';
 import { runProgram } from '../programs/run-program.ts';
 import type { Variables } from './variables.ts';
 
@@ -26,7 +26,6 @@ export async function runWithRestarts(
   config: Config<Variables>,
   graceMs: number,
 ): Promise<number> {
-  using _signals = exitOnSignals();
   for (;;) {
     const outcome = await runUntilChange(program, config, graceMs);
     if (outcome.kind === 'exit') return outcome.exitCode;

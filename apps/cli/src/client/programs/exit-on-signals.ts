@@ -1,24 +1,24 @@
 /**
- * Keeps a command that runs one program after another from losing a signal to stop.
- *
- * `runProgram` listens for signals only while its program runs. Node.js drops a caught signal if its
- * last listener is removed before the event loop delivers it, so one listener has to stay.
+ * Keeps a signal to stop from being lost, in two cases:
+ *   - `runProgram` listens for signals only while its program runs. Node.js drops a caught signal if
+ *     its last listener is removed before the event loop delivers it, so one listener has to stay.
+ *   - The kernel takes no default action for process 1, the first process of a container.
  */
+import { constants } from 'node:os';
+import { ExitCode } from '../exit-codes.ts';
 
 /** Signals that ask this process to exit. */
 export const TERMINATING: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'];
 
-/** Until the result is disposed, a signal that no program takes has its default action. */
-export function exitOnSignals(): Disposable {
-  const listener = (signal: NodeJS.Signals): void => {
-    if (process.listenerCount(signal) > 1) return;
-    process.off(signal, listener);
-    process.kill(process.pid, signal);
-  };
-  for (const signal of TERMINATING) process.on(signal, listener);
-  return {
-    [Symbol.dispose]() {
-      for (const signal of TERMINATING) process.off(signal, listener);
-    },
-  };
+/** From now on, such a signal ends this process, unless another listener takes it. */
+export function exitOnSignals(): void {
+  for (const signal of TERMINATING)
+    if (!process.listeners(signal).includes(exit)) process.on(signal, exit);
+}
+
+function exit(signal: NodeJS.Signals): void {
+  if (process.listenerCount(signal) > 1) return;
+  if (process.pid === 1) process.exit(ExitCode.signal + constants.signals[signal]);
+  process.off(signal, exit);
+  process.kill(process.pid, signal);
 }
