@@ -37,7 +37,7 @@ import type { EncryptableData, EncryptionUsage, WrappedKey } from '@kvstore/encr
 import type { ArchiveKeys } from '@kvstore/event-log';
 import type { NodeContext } from '@kvstore/process';
 import type { Sequencer } from '@kvstore/sequencer';
-import { crash, DiskError, type Timer } from '@kvstore/std';
+import { crash, isShortage, type Timer } from '@kvstore/std';
 
 /** Stands for the feature level until a storage has reported one. Real levels start at 1. */
 const UNKNOWN_LEVEL = 0;
@@ -219,8 +219,7 @@ export class LogEncryption implements EncryptableData {
         .catch((error: unknown) => {
           // A retryable error is not fatal: on a full disk, marking the directory may fail, and the
           // next poll retries.
-          const isTransient = error instanceof DiskError && error.retryable;
-          if (!isTransient && !this.#stopped) this.#context.onFatal(error);
+          if (!isShortage(error) && !this.#stopped) this.#context.onFatal(error);
         })
         .then(() => {
           if (this.#featureLevel < LEVEL_FLOOR && !this.#stopped) this.#pollFeatureLevel();

@@ -11,7 +11,7 @@ import { failure, type Failure, isFailure } from '@kvstore/contract';
 import { listenError, Shutdown } from '@kvstore/lifecycle';
 import { MetricRegistry } from '@kvstore/metrics';
 import { REQUEST_ID_HEADER, requestIdOf, senderHeadOf, writeProblem } from '@kvstore/nest-kit';
-import { AllowedHosts, HealthRegistry, type ServiceStart } from '@kvstore/process';
+import { AllowedHosts, ConnectionRoom, HealthRegistry, type ServiceStart } from '@kvstore/process';
 import { readTokens, TokenAuthenticator } from '@kvstore/service';
 import { crashIfInvariant, LISTEN_BACKLOG } from '@kvstore/std';
 import { GatewayTls } from './tls/gateway-tls.ts';
@@ -100,7 +100,9 @@ export class WaitingServer {
     const serve = (socket: Socket): void => void http.emit('connection', socket);
     const secure = tls?.createListener(['http/1.1'], serve);
     this.#tcpServer.maxConnections = CONNECTIONS_MAX;
+    const room = new ConnectionRoom(log);
     this.#tcpServer.on('connection', (socket: Socket) => {
+      if (!room.admit(socket)) return;
       this.#sockets.add(socket);
       const timer = setTimeout(() => socket.destroy(), CONNECTION_TIMEOUT_MS);
       socket.once('close', () => {

@@ -8,6 +8,7 @@ import type { ClusterClient } from '@kvstore/cluster-client';
 import { hasEncryption } from '@kvstore/config';
 import type { DestinationTrouble } from '@kvstore/contract';
 import type { NodeContext, ServiceStart } from '@kvstore/process';
+import { lacksDescriptors } from '@kvstore/std';
 
 export interface BackupStandbyOptions {
   readonly start: Pick<ServiceStart, 'config'>;
@@ -60,7 +61,11 @@ export class BackupStandby {
     } = this.#options;
     if (clock.monotonicMs() < this.#nextCheckAtMs) return;
     this.#nextCheckAtMs = Infinity;
-    this.#probes ??= await this.#openProbes();
+    this.#probes ??= await this.#openProbes().catch((error: unknown) => {
+      // Loading their code takes file descriptors. The next check tries again.
+      if (!lacksDescriptors(String(error))) throw error;
+      return undefined;
+    });
     const expectation = await this.#probes?.readExpectation();
     if (this.#probes && expectation) {
       const { primary, copy } = this.#probes;

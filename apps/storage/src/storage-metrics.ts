@@ -71,6 +71,11 @@ export function observeStorage(metrics: MetricRegistry, replica: Replica, group:
   gauge('flush_failing', '1 while flushing fails and is retried.', () =>
     Number(replica.status().flushError !== undefined),
   );
+  counter(
+    'scrubs',
+    'Passes that compared every segment file with its checksum.',
+    () => replica.storeStatistics.scrubs,
+  );
   counter('entries_applied', 'Entries applied.', () => counters.entriesApplied);
   counter('batches_applied', 'Batches applied.', () => counters.batchesApplied);
   counter(

@@ -35,6 +35,8 @@ export class MemoryReplicaStore implements ReplicaStore {
   #applied: LogPosition;
   #durable: LogPosition;
   #stalled = false;
+  /** The values that the current entry has replaced, oldest first. */
+  #undo: (readonly [key: Uint8Array, value: Uint8Array | undefined])[] = [];
   #waiting: (() => void)[] = [];
   readonly #snapshots = new Set<MemorySnapshot>();
   /** The received part of a snapshot, with the SHA-256 of the whole. */
@@ -76,6 +78,7 @@ export class MemoryReplicaStore implements ReplicaStore {
       compactionError: undefined,
       flushError: undefined,
       snapshots,
+      scrubs: 0,
     };
   }
 
@@ -123,16 +126,28 @@ export class MemoryReplicaStore implements ReplicaStore {
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
+    this.#undo.push([key.slice(), this.#live.get(key)]);
     this.#live.put(key, value);
   }
 
   delete(key: Uint8Array): void {
+    this.#undo.push([key.slice(), this.#live.get(key)]);
     this.#live.delete(key);
   }
 
   endEntry(position: LogPosition, _logBytes: number): void {
     assert(position.index === this.#applied.index + 1, 'entries must end in log order');
     this.#applied = position;
+    this.#undo = [];
+  }
+
+  /** Stalls until `setStalled(false)`. */
+  abortEntry(): void {
+    for (const [key, value] of this.#undo.splice(0).toReversed()) {
+      if (value === undefined) this.#live.delete(key);
+      else this.#live.put(key, value);
+    }
+    this.#stalled = true;
   }
 
   whenWritable(): Promise<void> {

@@ -69,7 +69,8 @@ export function logSequencerNotice(
       return;
     case 'disk-full-hands-over':
       log.event('warn', `the disk of this leader is full: leadership goes to ${notice.to}`, {
-        remedy: 'free space on this disk, or enlarge it, so that this member can lead again',
+        remedy:
+          'free space on this disk or enlarge it, or fix the failed write that this log names, so that this member can lead again',
       });
       return;
     case 'slow-hands-over':

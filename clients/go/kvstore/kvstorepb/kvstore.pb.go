@@ -15183,8 +15183,8 @@ type MemberStatus struct {
 	// The responding node's own host may be 0.0.0.0 or [::] until another node has reached it.
 	Address *string `protobuf:"bytes,8,opt,name=address,proto3,oneof" json:"address,omitempty"`
 	// The reason why the member's consensus service is unhealthy, if known: "disk-stalled", "disk-failing", "disk-full",
-	// "directory-missing", "directory-replaced", "directory-new" (it was started without its data), "stuck" (it answers,
-	// but makes no progress), or "slow" (its node is still applying one log entry).
+	// "no-descriptors", "directory-missing", "directory-replaced", "directory-new" (it was started without its data),
+	// "stuck" (it answers, but makes no progress), or "slow" (its node is still applying one log entry).
 	Fault *string `protobuf:"bytes,9,opt,name=fault,proto3,oneof" json:"fault,omitempty"`
 	// The host name of the machine that runs the member's consensus service, as last reported to this gateway.
 	Host *string `protobuf:"bytes,10,opt,name=host,proto3,oneof" json:"host,omitempty"`

@@ -18,6 +18,7 @@ const LINK: Diagnosis = [
   'TARGET_INVALID',
   'Put the files themselves there: kvstore does not follow symbolic links inside the folder.',
 ];
+const NO_DESCRIPTORS: Diagnosis = ['TARGET_UNREACHABLE', 'Raise the limit of open files.'];
 
 const DIAGNOSES: ReadonlyMap<string | undefined, Diagnosis> = new Map([
   ['ENOENT', MISSING],
@@ -29,6 +30,8 @@ const DIAGNOSES: ReadonlyMap<string | undefined, Diagnosis> = new Map([
   ['EPERM', DENIED],
   ['EROFS', READ_ONLY],
   ['ELOOP', LINK],
+  ['EMFILE', NO_DESCRIPTORS],
+  ['ENFILE', NO_DESCRIPTORS],
 ]);
 
 /** All other errors are retryable, because an unavailable network drive returns many codes, including EIO. */

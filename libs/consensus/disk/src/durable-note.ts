@@ -14,7 +14,7 @@
  *
  * A timer is set only for a sequence number that has to wait, so a lone append needs none.
  */
-import { ByteReader, ByteWriter, crc32c, DecodeError, DiskError } from '@kvstore/std';
+import { ByteReader, ByteWriter, crc32c, DecodeError, DiskError, isShortage } from '@kvstore/std';
 import type { Clock, Disk, DiskFile, Timer, Timers } from '@kvstore/std';
 import { joinPath } from './slot-file.ts';
 
@@ -119,8 +119,7 @@ export class DurableNote {
     try {
       await file.write(0, encodeNote(sequence));
     } catch (error) {
-      const isTransient = error instanceof DiskError && error.retryable;
-      if (!isTransient) this.#onError(error);
+      if (!isShortage(error)) this.#onError(error);
     }
     // A failed write is not retried, because the note is allowed to lag.
     this.#writtenSequence = sequence;

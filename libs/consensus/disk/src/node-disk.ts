@@ -42,6 +42,8 @@ export type FileSystemCalls = Pick<
 export class NodeDisk implements Disk {
   readonly #root: string;
   readonly #fs: FileSystemCalls;
+  /** The descriptors of `holdDirectory`, by absolute path. */
+  readonly #heldDirectories = new Map<string, number>();
 
   /** `makeDirectory('')` creates `root` if it does not exist. Its parent must exist. */
   constructor(root: string, calls: FileSystemCalls = nodeFileSystem) {
@@ -71,6 +73,18 @@ export class NodeDisk implements Disk {
 
   syncDirectory(directory: string): Promise<void> {
     return this.#syncDirectoryAt(this.#resolve(directory));
+  }
+
+  async holdDirectory(directory: string): Promise<Pick<DiskFile, 'close'>> {
+    const absolute = this.#resolve(directory);
+    const opened = await this.#openDirectory(absolute);
+    this.#heldDirectories.set(absolute, opened.descriptor);
+    return {
+      close: () => {
+        this.#heldDirectories.delete(absolute);
+        return opened.close();
+      },
+    };
   }
 
   async list(directory: string): Promise<readonly string[]> {
@@ -127,14 +141,23 @@ export class NodeDisk implements Disk {
   }
 
   async #syncDirectoryAt(absolute: string): Promise<void> {
+    const sync = (descriptor: number): Promise<void> =>
+      callOnce(`sync directory ${absolute}`, (done) => this.#fs.fsync(descriptor, done));
+    const held = this.#heldDirectories.get(absolute);
+    if (held !== undefined) return sync(held);
+    const opened = await this.#openDirectory(absolute);
+    await sync(opened.descriptor).finally(opened.close);
+  }
+
+  async #openDirectory(
+    absolute: string,
+  ): Promise<{ descriptor: number; close: () => Promise<void> }> {
     const descriptor = await callWithRetries<number>(`open directory ${absolute}`, (done) =>
       this.#fs.open(absolute, 'r', done),
     );
-    try {
-      await callOnce(`sync directory ${absolute}`, (done) => this.#fs.fsync(descriptor, done));
-    } finally {
-      await callOnce(`close directory ${absolute}`, (done) => this.#fs.close(descriptor, done));
-    }
+    const close = (): Promise<void> =>
+      callOnce(`close directory ${absolute}`, (done) => this.#fs.close(descriptor, done));
+    return { descriptor, close };
   }
 
   async #openFile(path: string, flags: 'r+' | 'wx+'): Promise<DiskFile> {

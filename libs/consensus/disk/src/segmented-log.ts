@@ -21,7 +21,7 @@
  *      durable.
  *   4. Bytes that `roomBytes` counts are allocated blocks of zeros.
  *   5. After a write or sync has failed, nothing more is written and no append resolves. A lack of
- *      space, or a brief lack of resources, is no such failure: `#spaceRetry` repeats the
+ *      space, or a lack of resources, is no such failure: `#spaceRetry` repeats the
  *      operation.
  *   6. A file is deleted only when a base at or above all of its entries is durable.
  *   7. Once a file of the log is encrypted, every later one is.
@@ -29,7 +29,7 @@
  * `open-segmented-log.ts` opens it; `segment-files.ts` has its files.
  */
 import type { DataKey, Keyring, EncryptionUsage, WrappedKey } from '@kvstore/encryption';
-import { assert, crash, DiskError, logIndex } from '@kvstore/std';
+import { assert, crash, DiskError, isShortage, logIndex } from '@kvstore/std';
 import type { Chain, Clock, Disk, DiskFile, LogIndex, Term, Timer, Timers } from '@kvstore/std';
 import { TermSpans } from '@kvstore/raft';
 import type { Entry, LogBase } from '@kvstore/raft';
@@ -143,6 +143,8 @@ export class SegmentedLog implements LogStore {
   #segmentWaiters: (() => void)[] = [];
   #failure: unknown;
   #closing: Promise<void> | undefined;
+  /** Entries that fit into the spare are accepted, so beginning it must need no new descriptor. */
+  #heldDirectory: Pick<DiskFile, 'close'> | undefined;
 
   constructor(
     options: SegmentedLogOptions & { readonly segmentBytes: number },
@@ -178,6 +180,7 @@ export class SegmentedLog implements LogStore {
   /** Opens the newest segment and prepares the next one. Called once, before anything else. */
   async start(): Promise<void> {
     try {
+      this.#heldDirectory = await this.#options.disk.holdDirectory?.(this.#options.directory);
       const segment = this.#files.newest;
       if (segment !== undefined) {
         const file = await this.#options.disk.open(segment.path);
@@ -395,6 +398,7 @@ export class SegmentedLog implements LogStore {
     await this.#durableNote.close();
     await this.#files.close();
     await this.#durableMark.close();
+    await this.#heldDirectory?.close();
   }
 
   /**
@@ -584,8 +588,12 @@ export class SegmentedLog implements LogStore {
       },
       (operation) => this.#spaceRetry.run(operation),
     );
-    const file = await this.#spaceRetry.run(() => disk.open(segment.path));
-    await spare.file.close();
+    // Reopening gives errors the file's new name, which is not worth waiting for.
+    const file = await disk.open(segment.path).catch((error: unknown) => {
+      if (!isShortage(error)) throw error;
+      return spare.file;
+    });
+    if (file !== spare.file) await spare.file.close();
     await this.#active?.file.close();
     this.#files.add(segment);
     this.#active = { segment, file, offset: SEGMENT_HEADER_BYTES };

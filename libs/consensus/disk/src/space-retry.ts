@@ -1,22 +1,16 @@
 /**
  * Retries an operation that was refused for lack of disk space or of resources (memory, file
- * descriptors), every second or as soon as `retryNow` is called. It waits for space without limit,
- * and for resources for a minute. Other errors are passed on.
+ * descriptors), every second or as soon as `retryNow` is called. It waits without limit, because
+ * the process still serves reads. Other errors are passed on.
  *
  * A retried operation must repeat its writes, not just the sync. After a sync that failed for lack
  * of space, the kernel may have dropped earlier writes, and another sync alone would still report
  * success.
  */
-import { DiskError } from '@kvstore/std';
-import type { Timer, Timers } from '@kvstore/std';
+import { type DiskError, isShortage, type Timer, type Timers } from '@kvstore/std';
 import { LogError } from '@kvstore/sequencer';
 
 const RETRY_MS = 1000;
-/**
- * Attempts before a lack of resources is passed on as an error. The process then exits, which frees
- * its own resources.
- */
-const RESOURCE_TRIES = 60;
 
 interface WaitingOperation {
   error: DiskError;
@@ -33,24 +27,20 @@ export class SpaceRetry {
     this.#timers = timers;
   }
 
-  /** The error of an operation that waits for space. Undefined if none waits. */
+  /** The error of an operation that waits. Undefined if none waits. */
   get spaceError(): string | undefined {
-    for (const { error } of this.#waiting) if (error.code === 'DISK_FULL') return error.message;
-    return undefined;
+    return this.#waiting.values().next().value?.error.message;
   }
 
   /** After `stop`, rejects with LOG_CLOSED instead of waiting. */
   async run<Result>(operation: () => Promise<Result>): Promise<Result> {
     let waiter: WaitingOperation | undefined;
-    let consecutiveShortages = 0;
     try {
       for (;;) {
         try {
           return await operation();
         } catch (error) {
-          if (!(error instanceof DiskError && error.retryable)) throw error;
-          consecutiveShortages = error.code === 'NO_RESOURCES' ? consecutiveShortages + 1 : 0;
-          if (consecutiveShortages === RESOURCE_TRIES) throw error;
+          if (!isShortage(error)) throw error;
           waiter ??= { error, wake: undefined };
           waiter.error = error;
           this.#waiting.add(waiter);

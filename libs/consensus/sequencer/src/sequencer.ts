@@ -34,7 +34,7 @@ import {
   SpaceLevel,
   type TermReply,
 } from '@kvstore/contract';
-import { crash, DiskError, LOG_START, type LogIndex, logIndex, type NodeId } from '@kvstore/std';
+import { crash, isShortage, LOG_START, type LogIndex, logIndex, type NodeId } from '@kvstore/std';
 import {
   type Configuration,
   type DroppedMessages,
@@ -702,7 +702,7 @@ export class Sequencer {
    */
   #handleReadError(error: unknown): 'transient' | 'final' {
     if (this.#stopped) return 'final';
-    if (error instanceof DiskError && error.retryable) return 'transient';
+    if (isShortage(error)) return 'transient';
     this.#options.onFatal(error);
     return 'final';
   }

@@ -56,8 +56,8 @@ export interface Beacon {
    * consensus logs retain entries from this index on, for a limited time.
    */
   readonly needs?: LogIndex | undefined;
-  /** Whether it has no space to flush what it applies. */
-  readonly isDiskFull?: boolean | undefined;
+  /** Whether it cannot store more entries, as for lack of disk space or file descriptors. */
+  readonly cannotFlush?: boolean | undefined;
   /** Not set below `LEVEL_FLOOR`, where an old process may refuse it. */
   readonly space?: BeaconSpace | undefined;
 }
@@ -81,7 +81,7 @@ export function encodeBeacon(beacon: Beacon): Uint8Array {
     .u64(beacon.needs ?? 0);
   const { space } = beacon;
   if (space !== undefined) writer.u32(space.volume).u64(space.flushBytes).u64(space.mergeBytes);
-  if (beacon.isDiskFull === true) writer.u8(1);
+  if (beacon.cannotFlush === true) writer.u8(1);
   return writer.finish();
 }
 
@@ -99,8 +99,8 @@ export function decodeBeacon(body: Uint8Array): Beacon {
     reader.remaining < SPACE_BYTES
       ? undefined
       : { volume: reader.u32(), flushBytes: reader.u64(), mergeBytes: reader.u64() };
-  const isDiskFull = reader.remaining === 1 && body.at(-1) === 1;
-  if (!isDiskFull) reader.end();
+  const cannotFlush = reader.remaining === 1 && body.at(-1) === 1;
+  if (!cannotFlush) reader.end();
   const nextDue = due === 0 ? undefined : logTimeMs(due);
   const needs = needed === 0 ? undefined : logIndex(needed);
   return {
@@ -112,7 +112,7 @@ export function decodeBeacon(body: Uint8Array): Beacon {
     healthy,
     wallMs,
     needs,
-    ...(isDiskFull && { isDiskFull }),
+    ...(cannotFlush && { cannotFlush }),
     ...(space && { space }),
   };
 }

@@ -11,7 +11,8 @@ export type DiskFault = DirectoryFault | 'disk-stalled' | 'disk-failing';
  * `stuck`: the process answers the leader, lacks committed entries, and makes no progress.
  * `slow`: the node has been applying one entry for seconds, and still advances.
  */
-export type MemberFault = DiskFault | 'directory-new' | 'disk-full' | 'stuck' | 'slow';
+export type MemberFault =
+  DiskFault | 'directory-new' | 'disk-full' | 'no-descriptors' | 'stuck' | 'slow';
 
 export function isDirectoryFault(fault: string | null | undefined): fault is DirectoryFault {
   return fault === 'directory-missing' || fault === 'directory-replaced';
@@ -39,6 +40,7 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
   'disk-stalled': 'has a stalled disk',
   'disk-failing': 'has a failing disk',
   'disk-full': 'has a full disk',
+  'no-descriptors': 'has run out of file descriptors',
   stuck: 'makes no progress',
   slow: 'is slow: it is still applying one log entry',
 } satisfies Record<MemberFault, string>;

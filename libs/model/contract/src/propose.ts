@@ -82,7 +82,7 @@ export function decodePropose(body: Uint8Array): Propose {
 export const RefusalReason = {
   /** Uncommitted or unapplied work exceeds its limit. */
   overloaded: 1,
-  /** The disks are full, or too full for writes of this class. */
+  /** The members cannot write their files, or their disks are too full for writes of this class. */
   diskFull: 2,
   /** The batch is malformed or exceeds the size limits. */
   malformed: 3,

@@ -151,7 +151,7 @@ export interface ConsensusStatus {
   readonly durableIndex: number;
   readonly logBytes: number;
   readonly logFirstIndex: number;
-  /** Set while the log cannot be extended because the disk is full. */
+  /** Set while the log cannot be extended for lack of disk space, file descriptors or memory. */
   readonly spaceError: string | undefined;
   readonly space?: ConsensusSpace;
   /** What the archived log takes on the nats-servers. Only the leader's value counts. */
@@ -240,7 +240,7 @@ export interface StorageStatus {
   readonly segmentBytes: number;
   readonly memtableBytes: number;
   readonly healthy: boolean;
-  /** Set while flushing fails and is retried. */
+  /** Set while flushing or applying fails and is retried. */
   readonly flushError: string | undefined;
   readonly usage?: StorageUsage;
   readonly memory?: StorageMemory;

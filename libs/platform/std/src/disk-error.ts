@@ -33,6 +33,24 @@ export class DiskError extends Error {
   }
 }
 
+/** Whether a call failed for lack of space or resources. That says nothing about any file. */
+export function isShortage(error: unknown): error is DiskError {
+  return error instanceof DiskError && error.retryable;
+}
+
+/**
+ * Whether an error's text names a lack of file descriptors. Only the text is left of an error that
+ * a status reports, or that a thread or a native library met while it was loaded.
+ */
+export function lacksDescriptors(errorText: string | undefined): boolean {
+  return /EMFILE|ENFILE|too many open files/i.test(errorText ?? '');
+}
+
+/** Like `lacksDescriptors`, for a full disk or an exhausted quota. */
+export function lacksDiskSpace(errorText: string): boolean {
+  return /ENOSPC|EDQUOT|SQLITE_FULL|no space left/.test(errorText);
+}
+
 const CODES: ReadonlyMap<string, DiskErrorCode> = new Map([
   ['ENOSPC', 'DISK_FULL'],
   ['EDQUOT', 'DISK_FULL'],

@@ -19,6 +19,8 @@ export interface Disk {
   unlink(path: string): Promise<void>;
   /** Makes created, renamed and unlinked names in `directory` durable. */
   syncDirectory(directory: string): Promise<void>;
+  /** Until the result is closed, `syncDirectory` of `directory` needs no free file descriptor. */
+  holdDirectory?(directory: string): Promise<Pick<DiskFile, 'close'> | undefined>;
   /** Names in a directory, sorted. Empty if it does not exist. */
   list(directory: string): Promise<readonly string[]>;
   /** Creates a directory and its parents durably. No effect if it exists. */

@@ -28,7 +28,14 @@ export { Alarm } from './alarm.ts';
 export type { Clock, Timer, Timers } from './clock.ts';
 export { crc32c } from './crc32c.ts';
 export type { Disk, DiskFile } from './disk.ts';
-export { asDiskError, DiskError, systemCodeOf } from './disk-error.ts';
+export {
+  asDiskError,
+  DiskError,
+  isShortage,
+  lacksDescriptors,
+  lacksDiskSpace,
+  systemCodeOf,
+} from './disk-error.ts';
 export type { DiskErrorCode } from './disk-error.ts';
 export { editDistance, nearestName } from './edit-distance.ts';
 export { type ClassOf, Instances } from './instances.ts';

@@ -12,6 +12,8 @@ export interface DescriptorBudget {
   readonly segments: number;
   /** The segment files that a merge keeps open. It reads them front to back, so it needs few. */
   readonly mergeInputs: number;
+  /** Connections to the metrics port, which must answer also while clients are refused. */
+  readonly monitors: number;
 }
 
 /** Below a fifth, so that the alert at 80 % of the limit fires before connections are closed. */
@@ -20,11 +22,15 @@ const RESERVED_MAX = 2_048;
 const SEGMENTS_MAX = 512;
 const MERGE_INPUTS_MAX = 64;
 
+/** Reading the limit takes a descriptor. While none is free, the last value stands. */
+let lastLimit: number | undefined;
+
 /** Undefined if the system does not report it. */
 export function openFilesMax(): number | undefined {
   const limits = readProc('self/limits')?.toString() ?? '';
   const soft = /^Max open files\s+(\d+)/m.exec(limits)?.[1];
-  return soft === undefined ? undefined : Number(soft);
+  if (soft !== undefined) lastLimit = Number(soft);
+  return lastLimit;
 }
 
 export function descriptorBudget(limit = openFilesMax() ?? Infinity): DescriptorBudget {
@@ -34,5 +40,6 @@ export function descriptorBudget(limit = openFilesMax() ?? Infinity): Descriptor
     connectionsBelow: limit - reserved,
     segments: Math.min(Math.ceil(reserved / 4), SEGMENTS_MAX),
     mergeInputs: Math.min(Math.ceil(reserved / 12), MERGE_INPUTS_MAX),
+    monitors: Math.ceil(reserved / 6),
   };
 }

@@ -7,4 +7,5 @@ export {
   isLinux,
   listProc,
   readProc,
+  residentBytes,
 } from './linux.ts';

@@ -45,6 +45,15 @@ export function containerMemoryBytes(): number | undefined {
   );
 }
 
+/** The RSS. Undefined while no file descriptor is free, because Linux reports it in `/proc`. */
+export function residentBytes(): number | undefined {
+  try {
+    return process.memoryUsage.rss();
+  } catch {
+    return undefined;
+  }
+}
+
 /** The whole cores that this process can use within its CPU quota, and at least one. */
 export function availableCores(): number {
   return Math.max(1, Math.min(availableParallelism(), Math.floor(cgroupCores(systemFiles))));

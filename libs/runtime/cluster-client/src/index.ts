@@ -53,6 +53,7 @@ export { reportWork } from './space/work-reporter.ts';
 export {
   describeHold,
   describeShortages,
+  failedWriteMessage,
   fullStoreMessage,
   newestStorageOf,
   wayOut,

@@ -17,6 +17,7 @@ import type { AddressInfo } from 'node:net';
 import { crashIfInvariant } from '@kvstore/std';
 import type { PrometheusSerializer } from '@opentelemetry/exporter-prometheus';
 import { listenError } from '@kvstore/lifecycle';
+import { descriptorBudget } from '@kvstore/system';
 import type { MetricFamily, Series } from './metric-registry.ts';
 
 const PATHS = ['/metrics', '/livez', '/readyz'];
@@ -69,6 +70,7 @@ export class MetricsServer {
       else if (path === '/readyz') this.#answerReadiness(response, query).catch(fail);
       else this.#answerScrape(response, request.headers).catch(fail);
     });
+    server.maxConnections = descriptorBudget().monitors;
     await new Promise<void>((resolve, reject) => {
       const refuse = (error: Error): void => reject(listenError(error, 'metrics_port', host, port));
       server.once('error', refuse);

@@ -1,6 +1,7 @@
 /** Tracks the growth of counters, and the process's resource usage, over the last minute. */
 import { hostname } from 'node:os';
 import type { ProcessUsage } from '@kvstore/contract';
+import { residentBytes } from '@kvstore/system';
 
 const SAMPLE_MS = 5_000;
 /** The oldest sample is 55 to 60 s old. */
@@ -46,7 +47,7 @@ export class MinuteWindow<Name extends string> {
         id: `${hostname()} ${process.pid}`,
         // Dividing by 10 combines two conversions: µs to ms (/ 1000), and ratio to percent (* 100).
         cpuPercent: Math.round((now.cpuUs - before.cpuUs) / 10 / elapsedMs),
-        memoryBytes: process.memoryUsage.rss(),
+        memoryBytes: residentBytes() ?? 0,
       },
     };
   }

@@ -5,6 +5,7 @@
  * and not by a timer, so measuring never wakes an idle process.
  */
 import { monitorEventLoopDelay, performance as runtime } from 'node:perf_hooks';
+import { residentBytes } from '@kvstore/system';
 import { observeIo } from './io-metrics.ts';
 import type { Labels, MetricRegistry } from './metric-registry.ts';
 import { RecentQuantiles } from './recent-quantiles.ts';
@@ -36,6 +37,8 @@ export function observeThread(registry: MetricRegistry, labels: Labels = {}): ()
     labels,
   );
   registry.observe('gauge', 'nodejs_memory_bytes', 'Memory of the process, by use.', () => {
+    // `memoryUsage` also reads the RSS, and would throw.
+    if (residentBytes() === undefined) return [];
     const memory = process.memoryUsage();
     return [
       { value: memory.heapUsed, labels: { kind: 'heap_used', ...labels } },
@@ -55,9 +58,7 @@ function observeProcess(registry: MetricRegistry): void {
       { value: system / 1e6, labels: { mode: 'system' } },
     ];
   });
-  registry.gauge('process_resident_memory_bytes', 'Resident memory of the process.', () =>
-    process.memoryUsage.rss(),
-  );
+  registry.gauge('process_resident_memory_bytes', 'Resident memory of the process.', residentBytes);
   registry.gauge(
     'kvstore_clock_timestamp_seconds',
     'The wall clock of the process, as Unix time.',

@@ -14,6 +14,7 @@ import type { PortEnd } from '@kvstore/bus';
 import { Shutdown, type RequireCloneable, type ThreadLinks } from '@kvstore/lifecycle';
 import type { MetricFamily } from '@kvstore/metrics';
 import { setDialDefaults } from '@kvstore/outbound';
+import { lacksDescriptors } from '@kvstore/std';
 import { openKeyring } from './encryption/open-keyring.ts';
 import type { ServiceStart } from './run-service.ts';
 import { serviceLogger } from './service-logger.ts';
@@ -79,6 +80,10 @@ export class ServiceThread<To, From extends { readonly kind: string }> {
     this.#worker.on('message', (message: From | ThreadAnswer) => {
       if (isAnswer(message)) this.#pendingRequests.get(message.id)?.(message.result);
       else onMessage(message);
+    });
+    this.#worker.on('error', (error) => {
+      // A thread that could not start exits next, and its owner tries again later.
+      if (!this.mayEnd || !lacksDescriptors(String(error))) throw error;
     });
     this.#worker.on('exit', (code) => {
       this.#hasEnded = true;

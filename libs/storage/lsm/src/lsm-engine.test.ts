@@ -207,20 +207,39 @@ describe('freezing', () => {
 });
 
 describe('back-pressure', () => {
-  test('on a full disk starts only when a reserve is used up', async () => {
+  test.each([
+    new DiskError('DISK_FULL', 'no space left'),
+    new DiskError('NO_RESOURCES', 'no descriptor left'),
+    new Error('no worker'),
+  ])('while flushes fail with "%s" starts only when a reserve is used up', async (error) => {
     const bench = new Bench();
     const engine = await bench.open({ memtableBytes: 1, numMemtables: 1 });
     bench.segments.hook = () => {
-      throw new DiskError('DISK_FULL', 'no space left');
+      throw error;
     };
     writeEntry(engine, 'a');
     await engine.whenWritable();
     writeEntry(engine, 'b');
-    expect([engine.isDiskFull, engine.isStalled]).toEqual([true, false]);
+    expect([engine.cannotFlush, engine.isStalled]).toEqual([true, false]);
     engine.put(Uint8Array.of(1), new Uint8Array(8 * 1024 * 1024));
     writeEntry(engine, 'c');
     expect([engine.isStalled, engine.statistics.frozenMemtables]).toEqual([true, 1]);
-    await expect(engine.close()).rejects.toThrow('no space left');
+    await expect(engine.close()).rejects.toThrow(error);
+  });
+
+  test('after an aborted entry lasts until the next attempt is due', async () => {
+    const bench = new Bench();
+    const engine = await bench.open();
+    writeEntry(engine, 'a');
+    for (const key of ['a', 'b']) engine.put(bytes(key), Uint8Array.of(7));
+    engine.abortEntry(new DiskError('NO_RESOURCES', 'EMFILE'));
+    expect([engine.get(bytes('a'))?.[0], engine.get(bytes('b'))]).toEqual([0, undefined]);
+    expect([engine.isStalled, engine.cannotFlush]).toEqual([true, true]);
+    bench.timers.fire();
+    await engine.whenWritable();
+    writeEntry(engine, 'b');
+    expect(engine.cannotFlush).toBe(false);
+    await engine.close();
   });
 
   test('starts at the limit of frozen memtables, and ends when one is flushed', async () => {
@@ -459,6 +478,7 @@ describe('closing', () => {
       throw new DiskError('NO_RESOURCES', 'no file descriptor left');
     };
     writeEntry(engine, 'a');
+    writeEntry(engine, 'fills the reserve', 8 * 1024 * 1024);
     const waiting = expect(engine.whenWritable()).rejects.toThrow('no file descriptor left');
     await expect(engine.close()).rejects.toThrow('no file descriptor left');
     await waiting;

@@ -11,7 +11,8 @@
  * segments only once that memtable is on disk.
  *
  * Invariants
- *   1. A memtable holds whole entries: it is frozen between two entries.
+ *   1. A memtable holds whole entries: it is frozen between two entries, and `abortEntry` removes
+ *      the writes of one that cannot be finished.
  *   2. durable ≤ applied. Both only grow, and the manifest holds `durable` durably.
  *   3. Every write up to `durable` is in a live segment.
  *   4. At most `numMemtables` frozen memtables exist. At that limit, a full memtable stays active.
@@ -23,12 +24,13 @@
 import {
   ApplyProgress,
   assert,
-  DiskError,
+  isShortage,
   type LogPosition,
   prefixEnd,
   type Timer,
   type Timers,
 } from '@kvstore/std';
+import { Backoff } from './backoff.ts';
 import { isPlain, type Rewrap, RewrappedKeys } from './compaction/reseal.ts';
 import { FlushGarbage } from './flush-garbage.ts';
 import { Flusher, type FrozenMemtable } from './flusher.ts';
@@ -80,10 +82,10 @@ export interface LsmOptions {
  */
 const TOLERATED_EXCESS_BYTES = 1024 ** 2;
 /**
- * What the active memtable still takes on a full disk. Linearizable reads need all committed entries:
+ * What the active memtable still takes while flushes fail. Linearizable reads need all committed entries:
  * those from before the leader began to refuse writes, and the empty ones that it appends afterwards.
  */
-const FULL_DISK_RESERVE_BYTES = 8 * 1024 * 1024;
+const NO_FLUSH_RESERVE_BYTES = 8 * 1024 * 1024;
 
 interface Waiter {
   isReady(): boolean;
@@ -109,6 +111,10 @@ export class LsmEngine {
   #applied: LogPosition;
   /** Whether the current entry has writes and has not ended. */
   #isMidEntry = false;
+  /** Why the last entry was aborted, until it is applied. */
+  #abortReason: Error | undefined;
+  #isPausedAfterAbort = false;
+  readonly #abortBackoff: Backoff;
   /** Counts writes, so that a scan that continues after a write is noticed. */
   #writeCount = 0;
   /** The total size of the log entries that were applied to the active memtable. */
@@ -136,6 +142,7 @@ export class LsmEngine {
     this.#spareChunks = options.config.poolBytes === 0 ? new SpareChunks(CHUNK_SIZES) : undefined;
     this.#superVersion = new SuperVersion(this.#freshMemtable(), [], live.levels);
     this.#applied = live.state.position;
+    this.#abortBackoff = new Backoff(options.timers);
     this.#largeValueBurst = new LargeValueBurst(options.timers, () => this.#flushBurst());
     this.#garbage = new FlushGarbage(options.timers, {
       dropSpares: () => this.#spareChunks?.clear(),
@@ -206,7 +213,7 @@ export class LsmEngine {
       indexCache: this.#caches.indexes.statistics,
       indexCacheLimit: this.#caches.indexes.bytesMax,
       indexCacheNeeded: this.#liveSegments.levels.neededCacheBytes,
-      flushError: this.#flusher.error?.message,
+      flushError: this.#writeError?.message,
       compactionError: this.#liveSegments.compactionError?.message,
       flushedBytes: this.#liveSegments.flushedBytes,
       compaction: this.#liveSegments.compactionStatistics,
@@ -246,15 +253,26 @@ export class LsmEngine {
 
   /** The writer must wait while this is true. */
   get isStalled(): boolean {
+    if (this.#isPausedAfterAbort) return true;
     if (!this.#isBackedUp) return false;
-    return !this.isDiskFull || this.#superVersion.active.bytes >= FULL_DISK_RESERVE_BYTES;
+    return !this.cannotFlush || this.#superVersion.active.bytes >= NO_FLUSH_RESERVE_BYTES;
   }
 
-  /** Whether a full disk keeps memtables from being flushed. */
-  get isDiskFull(): boolean {
+  /**
+   * Whether further writes should be refused, because they would stall the engine. A shortage
+   * counts at once, and any other failure once the flush queue is full.
+   */
+  get cannotFlush(): boolean {
+    const error = this.#writeError;
+    if (error === undefined || this.#terminationReason !== undefined) return false;
+    return isShortage(error) || this.#isBackedUp;
+  }
+
+  /** The failure that keeps entries from becoming durable. */
+  get #writeError(): Error | undefined {
     const { writeLimit, compactionError } = this.#liveSegments;
-    const error = this.#flusher.error ?? (writeLimit === 'stopped' ? compactionError : undefined);
-    return error instanceof DiskError && error.code === 'DISK_FULL';
+    const mergeError = writeLimit === 'stopped' ? compactionError : undefined;
+    return this.#flusher.error ?? this.#abortReason ?? mergeError;
   }
 
   /** The disk space that flushes and merges may take without any further write. */
@@ -377,6 +395,9 @@ export class LsmEngine {
     assert(position.term >= this.#applied.term, 'terms must not decrease along the log');
     this.#applied = position;
     this.#isMidEntry = false;
+    this.#superVersion.active.mark();
+    this.#abortReason = undefined;
+    this.#abortBackoff.reset();
     this.#logBytes += logBytes;
     this.#ageTimer ??= this.#options.timers.after(this.#options.config.memtableAgeMs, () => {
       this.#freezeWhenPossible();
@@ -386,6 +407,29 @@ export class LsmEngine {
       this.#superVersion.active.bytes >= memtableBytes || this.#logBytes >= memtableLogBytes;
     if (full || this.#isFreezePending) this.#freezeWhenPossible();
     this.#resizeCache();
+  }
+
+  /**
+   * Undoes the writes since the last `endEntry`, which copies the active memtable. The engine then
+   * stalls for a while, after which the owner applies the entry again.
+   */
+  abortEntry(reason: Error): void {
+    if (this.#isMidEntry) {
+      const restored = this.#superVersion.active.rollBackInto(this.#freshMemtable());
+      this.#superVersion = this.#superVersion.withActive(restored);
+      this.#isMidEntry = false;
+      this.#writeCount += 1;
+    }
+    this.#abortReason = reason;
+    if (this.#isPausedAfterAbort) return;
+    this.#isPausedAfterAbort = true;
+    this.#abortBackoff
+      .pause()
+      .then(() => {
+        this.#isPausedAfterAbort = false;
+        this.#settleWaiters();
+      })
+      .catch(this.#options.onFatal);
   }
 
   /** Resolves when `isStalled` is false. Rejects if flushing has stopped permanently. */
@@ -599,6 +643,7 @@ export class LsmEngine {
     this.#terminationReason ??= error;
     this.#largeValueBurst.stop();
     this.#garbage.stop();
+    this.#abortBackoff.wake();
     this.#settleWaiters();
   }
 

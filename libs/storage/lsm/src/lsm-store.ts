@@ -16,7 +16,14 @@
  *      `ReceivedSnapshot.install`. But `whenWritable`, `flush` and `reseal` may be pending during a
  *      replacement, and then ignore the old engine.
  */
-import { type ApplyProgress, assert, DiskError, type LogPosition, type Timers } from '@kvstore/std';
+import {
+  type ApplyProgress,
+  assert,
+  DiskError,
+  isShortage,
+  type LogPosition,
+  type Timers,
+} from '@kvstore/std';
 import type { Rewrap } from './compaction/reseal.ts';
 import { resealBytes } from './space-needs.ts';
 import type { LsmConfig } from './lsm-config.ts';
@@ -35,7 +42,6 @@ import { decodeSnapshotManifest, type SnapshotState } from './snapshot/snapshot-
 import { ManifestError } from './version/manifest-error.ts';
 
 const REOPEN_PAUSE_MS = 500;
-const REOPEN_TRIES = 120;
 
 export interface LsmStoreOptions {
   readonly files: EngineFiles;
@@ -69,8 +75,10 @@ export class LsmStore {
   #engine: LsmEngine;
   /** Verifies the checksums of the live files in the background. */
   #scrubber: Scrubber;
+  #scrubs = 0;
   #distrustReason: Error | undefined;
   #replacing: Promise<void> | undefined;
+  #isClosing = false;
   /** The last call of `fence` or `unfence`. These run one after another. */
   #fenceQueueTail: Promise<void> = Promise.resolve();
 
@@ -121,8 +129,8 @@ export class LsmStore {
     return this.#engine.durable;
   }
 
-  get statistics(): LsmStatistics & { readonly snapshots: number } {
-    return { ...this.#engine.statistics, snapshots: this.#snapshots.size };
+  get statistics(): LsmStatistics & { readonly snapshots: number; readonly scrubs: number } {
+    return { ...this.#engine.statistics, snapshots: this.#snapshots.size, scrubs: this.#scrubs };
   }
 
   get fileReads(): number {
@@ -137,8 +145,8 @@ export class LsmStore {
     return this.#replacing !== undefined || this.#engine.isStalled;
   }
 
-  get isDiskFull(): boolean {
-    return this.#engine.isDiskFull;
+  get cannotFlush(): boolean {
+    return this.#engine.cannotFlush;
   }
 
   get spaceNeeds(): LsmEngine['spaceNeeds'] {
@@ -188,6 +196,10 @@ export class LsmStore {
       'an entry must not end while the store is being replaced',
     );
     this.#engine.endEntry(position, logBytes);
+  }
+
+  abortEntry(reason: Error): void {
+    this.#engine.abortEntry(reason);
   }
 
   /**
@@ -259,6 +271,7 @@ export class LsmStore {
   }
 
   async close(): Promise<void> {
+    this.#isClosing = true;
     await this.#replacing?.catch(() => undefined);
     this.#scrubber.stop();
     await this.#fenceQueueTail;
@@ -380,19 +393,19 @@ export class LsmStore {
   }
 
   /**
-   * Retries while the machine is short of memory or file descriptors, because the store cannot work
-   * without its files.
+   * Retries until `close` while the machine is short of memory or file descriptors, because the
+   * store cannot work without its files.
    */
   async #reopenWithRetries(): Promise<void> {
-    for (let tries = 1; ; tries++) {
+    for (;;) {
       try {
         await this.#reopen();
         return;
       } catch (error) {
-        if (!(error instanceof DiskError && error.retryable)) throw error;
+        if (!isShortage(error)) throw error;
         // Give up with a non-retryable error. A retryable one would make the replica attempt
         // another replacement, which needs an open store.
-        if (tries === REOPEN_TRIES) throw new DiskError('OTHER', error.message, error);
+        if (this.#isClosing) throw new DiskError('OTHER', error.message, error);
       }
       await new Promise<void>((resolve) => {
         this.#options.timers.after(REOPEN_PAUSE_MS, resolve);
@@ -430,6 +443,7 @@ export class LsmStore {
       timers: this.#options.timers,
       liveSegments: () => engine.manifestState.segments,
       verify: (selectedSegments) => segments.verify(selectedSegments),
+      onPassEnded: () => void this.#scrubs++,
       onDamage: (error) => this.#onEngineFailure(engine, error),
     });
   }

@@ -60,12 +60,15 @@ test('every live segment is read again, and damage to it is reported', async () 
   expect(told).toMatchObject([{ code: 'SEGMENT_CORRUPT', file: '2.segment' }]);
 });
 
-test('a shortage is no damage, and its segment is read again', async () => {
+test.each([
+  ['a shortage', new DiskError('NO_RESOURCES', 'EMFILE')],
+  ['a worker that cannot start', Object.assign(new Error('no worker'), { retryable: true })],
+])('%s is no damage, and its segment is read again', async (_, error) => {
   const read: number[] = [];
   files.segments.verify = (segments) => {
     read.push(...segments.map(({ id }) => id));
     if (read.length > 1) return Promise.resolve();
-    return Promise.reject(new DiskError('NO_RESOURCES', 'EMFILE'));
+    return Promise.reject(error);
   };
   await pass(4);
   expect([read, told]).toEqual([[1, 1, 2, 3], []]);
@@ -78,6 +81,7 @@ test('a segment that was removed during the pause is not read', async () => {
   const ofOthers = new ManualTimers();
   const scrubber = new Scrubber({
     timers: ofOthers,
+    onPassEnded: () => undefined,
     liveSegments: () => lists[0] ?? [],
     verify: async (segments) => void read.push(...segments.map(({ id }) => id)),
     onDamage: (error) => void told.push(error),

@@ -3,7 +3,7 @@
  * checksums. So damage is found while other storages still have the data, even in segments that no
  * request reads.
  */
-import { crash, DiskError, type Timer, type Timers } from '@kvstore/std';
+import { crash, type Timer, type Timers } from '@kvstore/std';
 import type { SegmentMetadata } from './segment/segment-metadata.ts';
 
 /** A large store is read at this rate. */
@@ -17,6 +17,7 @@ export interface ScrubberOptions {
   readonly liveSegments: () => readonly SegmentMetadata[];
   /** Rejects if the file is damaged. A segment that is removed concurrently does not count as damaged. */
   readonly verify: (segments: readonly SegmentMetadata[]) => Promise<void>;
+  readonly onPassEnded: () => void;
   readonly onDamage: (error: Error) => void;
 }
 
@@ -53,14 +54,17 @@ export class Scrubber {
   async #scrub(): Promise<void> {
     // Choose the segment only after the pause, during which compactions may have deleted files.
     const segment = this.#options.liveSegments().find(({ id }) => !this.#checkedIds.has(id));
-    if (segment === undefined) this.#checkedIds.clear();
-    else {
+    if (segment === undefined) {
+      if (this.#checkedIds.size > 0) this.#options.onPassEnded();
+      this.#checkedIds.clear();
+    } else {
       this.#checkedIds.add(segment.id);
       try {
         await this.#options.verify([segment]);
       } catch (error) {
-        // A shortage of descriptors or memory says nothing about the file, which is read again.
-        if (error instanceof DiskError && error.retryable) this.#checkedIds.delete(segment.id);
+        // A shortage, or a worker that cannot start, says nothing about the file. It is read again.
+        if ((error as { retryable?: boolean }).retryable === true)
+          this.#checkedIds.delete(segment.id);
         else {
           if (!this.#isStopped && error instanceof Error) this.#options.onDamage(error);
           return;

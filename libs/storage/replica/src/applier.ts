@@ -9,7 +9,7 @@
  *   3. An entry with a mismatching hash is not applied: this replica and the log have diverged.
  */
 import { decodeBatch, decodeEntryBody, type LogEntry } from '@kvstore/contract';
-import { type LogPosition, type LogTimeMs, nextChain } from '@kvstore/std';
+import { isShortage, type LogPosition, type LogTimeMs, nextChain } from '@kvstore/std';
 import type { AppliedResult, Batch, StateMachine } from '@kvstore/state-machine';
 import type { EntryMonitor } from './entry-monitor.ts';
 import type { ReplicaStore } from './replica-store.ts';
@@ -75,7 +75,7 @@ export class Applier {
       if (wantsEstimate) this.#monitor?.onHeavyWork(this.#stateMachine.estimateWork(decoded));
       return this.#applyContent(entry, decoded);
     } catch (error) {
-      this.#monitor?.onApplyFailed(error);
+      if (!isShortage(error)) this.#monitor?.onApplyFailed(error);
       throw error;
     }
   }

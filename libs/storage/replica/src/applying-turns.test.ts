@@ -17,6 +17,7 @@ import { APPLY_FEATURES } from '@kvstore/features/apply';
 import {
   ApplyProgress,
   ByteWriter,
+  DiskError,
   encodeUtf8,
   LOG_START,
   logIndex,
@@ -156,6 +157,33 @@ test('a slow entry is counted, and each of its commands is progress, even a refu
   publish(committed);
   await appliedPerTurn();
   expect([replica.counters.slowEntries, progress.steps, progress.entry]).toEqual([1, 2, undefined]);
+});
+
+test.each([
+  ['that entry', ['put']],
+  ['loading the state too', ['put', 'get']],
+] as const)('after a shortage in %s, an entry is undone and applied again', async (_, calls) => {
+  const shortage = (): never => {
+    throw new DiskError('NO_RESOURCES', 'EMFILE');
+  };
+  const put = store.put.bind(store);
+  for (const call of calls) store[call] = shortage;
+  store.put = (...pair) => {
+    put(...pair);
+    shortage();
+  };
+  publish(log);
+  await appliedPerTurn();
+  expect([store.applied.index, [...store.scan({ from: new Uint8Array(0) })]]).toEqual([0, []]);
+  expect(replica.isReadable).toBe(calls.length === 1);
+
+  for (const call of calls) Reflect.deleteProperty(store, call);
+  store.setStalled(false);
+  await appliedPerTurn();
+  expect(store.applied.index).toBeGreaterThan(0);
+  publish(log);
+  await appliedPerTurn();
+  expect([store.applied.index, replica.isReadable]).toEqual([COUNT, true]);
 });
 
 test('live entries that come together are applied in order, as many in a turn as fit its time', async () => {

@@ -59,6 +59,8 @@ export interface ReplicaStoreStatistics {
   readonly flushError: string | undefined;
   /** The number of snapshots of this store that are open for other storages. */
   readonly snapshots: number;
+  /** The number of times that all files were compared with their checksums. */
+  readonly scrubs: number;
 }
 
 /** A snapshot for another storage: files that do not change until it is released. */
@@ -123,10 +125,12 @@ export interface ReplicaStore extends OrderedStore {
    * May freeze the memtable, which is flushed in the background.
    */
   endEntry(position: LogPosition, logBytes: number): void;
+  /** Undoes the writes since the last `endEntry`. The store is `stalled` until the next attempt is due. */
+  abortEntry(reason: Error): void;
   /** True while too many frozen memtables wait to be flushed. No entry may be applied meanwhile. */
   readonly stalled: boolean;
-  /** True while a full disk keeps memtables from being flushed. Further writes would stall the store. */
-  readonly isDiskFull?: boolean;
+  /** True while a failure, such as a full disk, keeps entries from becoming durable. Further writes would stall the store. */
+  readonly cannotFlush?: boolean;
   /** Resolves when `stalled` is false. */
   whenWritable(): Promise<void>;
   /** Freezes and flushes all ended entries. Resolves when `durable` has reached them. */

@@ -58,7 +58,7 @@ import {
   type SpaceLevel,
 } from '@kvstore/contract';
 import { LEVEL_FLOOR, type StagedTotals, StateMachine } from '@kvstore/state-machine';
-import { type ClassOf, DiskError, isNodeId, type LogIndex, type NodeId, term } from '@kvstore/std';
+import { type ClassOf, isNodeId, isShortage, type LogIndex, type NodeId, term } from '@kvstore/std';
 import { Accusers } from './accusers.ts';
 import { type Applied, Applier, DivergedError } from './applier.ts';
 import { Beacons } from './beacons.ts';
@@ -164,6 +164,8 @@ export class Replica {
    * silent (invariant 4).
    */
   #hasForeignData = false;
+  /** True while a shortage keeps the state machine from being loaded again. */
+  #isStateStale = false;
   #isWaitingForStore = false;
   #isFlushingForAnnouncement = false;
   #started = false;
@@ -548,11 +550,12 @@ export class Replica {
    * `#isServing`. False in these cases:
    *   - The replica's cluster is unknown, or another cluster claims this node.
    *   - The store holds untrusted data, or is being replaced.
+   *   - The state machine is stale.
    *   - The replica has stopped.
    */
   get #acceptsEntries(): boolean {
     const belongsToCluster = !this.#hasForeignData && this.#clusterTag !== undefined;
-    return belongsToCluster && !this.#stopped && this.#fence.allowsAccess;
+    return belongsToCluster && !this.#isStateStale && !this.#stopped && this.#fence.allowsAccess;
   }
 
   /** Makes entries up to `index` durable: a change of members waits for them. */
@@ -663,6 +666,7 @@ export class Replica {
       .whenWritable()
       .then(() => {
         this.#isWaitingForStore = false;
+        if (this.#isStateStale && !this.#stopped && this.#fence.allowsAccess) this.#reloadState();
         this.#applyBuffered();
       })
       .catch((error: unknown) => this.handleFailure(error));
@@ -682,6 +686,7 @@ export class Replica {
       applied = this.#pace.apply(entry, (content) => this.#applier.apply(entry, content));
     } catch (error) {
       if (error instanceof DivergedError) this.#refuseEntry(entry.index, error, node);
+      else if (isShortage(error)) this.#postpone({ entry, routes }, error);
       else this.handleFailure(error);
       return undefined;
     } finally {
@@ -701,6 +706,29 @@ export class Replica {
     if (this.#stateMachine.hasBackgroundWork) this.#beacons.onExpiryBehind();
     this.#checkCaughtUp();
     return applied;
+  }
+
+  /** Undoes an entry that could not read a file, and buffers it for another attempt. */
+  #postpone(pending: PendingEntry, shortage: Error): void {
+    this.#options.store.abortEntry(shortage);
+    this.#buffer.add(pending);
+    this.#reloadState();
+    this.#beacons.publish();
+  }
+
+  /** Replaces the state machine, whose caches no longer match the store. */
+  #reloadState(): void {
+    const { store, features, progress, entryMonitor } = this.#options;
+    try {
+      this.#stateMachine = new StateMachine(store, features, { progress });
+      this.#applier = new Applier(store, this.#stateMachine, entryMonitor);
+      this.#isStateStale = false;
+    } catch (error) {
+      this.#isStateStale = true;
+      if (!isShortage(error)) return this.handleFailure(error);
+      store.abortEntry(error);
+      this.#applyBufferedWhenWritable();
+    }
   }
 
   #updateCounters({ index, body }: LogEntry, { batches }: Applied, startMs: number): void {
@@ -785,9 +813,7 @@ export class Replica {
         this.#snapshotSender.endAllTransfers();
       },
       onStoreReplaced: () => {
-        const { features, progress } = this.#options;
-        this.#stateMachine = new StateMachine(store, features, { progress });
-        this.#applier = new Applier(store, this.#stateMachine, this.#options.entryMonitor);
+        this.#reloadState();
         this.#pulledOutcomes = new PulledOutcomes();
       },
       onBeaconChange: () => this.#beacons.publish(),
@@ -897,7 +923,7 @@ export class Replica {
               needs: this.#recovery.neededIndex,
               space:
                 this.#stateMachine.featureLevel >= LEVEL_FLOOR ? this.space?.beacon : undefined,
-              isDiskFull: store.isDiskFull,
+              cannotFlush: store.cannotFlush,
             },
       // A store that is damaged or being replaced must not be read.
       nextDue: () => (this.#acceptsEntries ? this.#stateMachine.nextDue : undefined),
@@ -911,7 +937,7 @@ export class Replica {
    * failure of the store. Errors that `tryConfineError` has accepted do not get here.
    */
   #onReadError(error: unknown): void {
-    if (!(error instanceof DiskError && error.retryable)) this.handleFailure(error);
+    if (!isShortage(error)) this.handleFailure(error);
   }
 
   #stopWithFatalError(error: unknown): void {

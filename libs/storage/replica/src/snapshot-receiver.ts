@@ -35,7 +35,7 @@ import { KeyUnavailableError } from '@kvstore/encryption';
 import {
   type Chain,
   DecodeError,
-  DiskError,
+  isShortage,
   logIndex,
   type LogIndex,
   type LogPosition,
@@ -388,6 +388,6 @@ function outcomeOf(error: unknown): ReceiveOutcome {
   if (error instanceof BusError) return ReceiveOutcome.lost;
   if (error instanceof KeyUnavailableError) return ReceiveOutcome.noKey;
   if (error instanceof DecodeError) return ReceiveOutcome.damaged;
-  if (error instanceof DiskError && error.retryable) return ReceiveOutcome.noSpace;
+  if (isShortage(error)) return ReceiveOutcome.noSpace;
   throw error;
 }

@@ -6,7 +6,8 @@
  * first.
  */
 import { createRequire } from 'node:module';
-import { DiskError } from '@kvstore/std';
+import { inspect } from 'node:util';
+import { DiskError, lacksDescriptors } from '@kvstore/std';
 import type * as Lz4 from 'lz4-napi';
 import type * as Snappy from 'snappy';
 
@@ -74,6 +75,9 @@ function load(name: string): unknown {
   try {
     return createRequire(import.meta.url)(name);
   } catch (error) {
+    // The addons' loaders wrap the system's error in causes, which `inspect` includes.
+    if (lacksDescriptors(inspect(error, { depth: Infinity })))
+      throw new DiskError('NO_RESOURCES', `the package ${name} cannot be loaded: EMFILE`, error);
     const remedy = 'reinstall kvstore on this machine, with optional dependencies';
     throw new DiskError('OTHER', `the package ${name} cannot be loaded: ${remedy}`, error);
   }

@@ -84,15 +84,15 @@ export class SegmentHandle<Opened> implements OpenSegment {
   }
 
   /**
-   * Opens the file. On failure, closes the other segments to free descriptors and memory, so that a
-   * retry can succeed.
+   * Opens the file. On failure, closes the other segments to free descriptors and memory, and tries
+   * again at once, before another thread takes them.
    */
   #openOrReleaseOthers(): Opened {
     try {
       return this.#openFile();
-    } catch (error) {
+    } catch {
       this.#openSegments.releaseAll();
-      throw error;
+      return this.#openFile();
     }
   }
 }

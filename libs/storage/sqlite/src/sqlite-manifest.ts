@@ -26,7 +26,7 @@ import {
   type ManifestState,
   type SegmentMetadata,
 } from '@kvstore/lsm';
-import { DiskError } from '@kvstore/std';
+import { isShortage } from '@kvstore/std';
 import type { DataSource } from 'typeorm';
 import { DataKeys } from './data-keys.ts';
 import {
@@ -151,7 +151,7 @@ export class SqliteManifest implements Manifest {
       this.#mayBeUnsynced = true;
       await dataSource.destroy().catch(() => undefined);
       const failure = manifestFailure(error, this.#options.path);
-      if (failure instanceof DiskError && failure.retryable) throw failure;
+      if (isShortage(failure)) throw failure;
       await this.#options.untilInPlace().catch(() => undefined);
       throw new ManifestError('COMMIT_FAILED', MANIFEST_FILE, 'a commit failed', error);
     }

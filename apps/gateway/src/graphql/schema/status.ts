@@ -135,6 +135,7 @@ type MemberStatus {
   - \`disk-stalled\`: a test write has hung for 5 seconds.
   - \`disk-failing\`: the disk reports I/O errors, or is read-only.
   - \`disk-full\`: the disk has no free space.
+  - \`no-descriptors\`: the process has run out of file descriptors.
   - \`directory-missing\`: the data directory was removed or moved.
   - \`directory-replaced\`: another directory took the place of the data directory.
   - \`directory-new\`: the service was started without its data, so the member must be replaced.
@@ -173,6 +174,7 @@ type StorageStatus {
   - \`disk-stalled\`: a test write has hung for 5 seconds.
   - \`disk-failing\`: the disk reports I/O errors, or is read-only.
   - \`disk-full\`: the disk has no free space.
+  - \`no-descriptors\`: the process has run out of file descriptors.
   - \`directory-missing\`: the data directory was removed or moved.
   - \`directory-replaced\`: another directory took the place of the data directory.
   - \`stuck\`: the service is behind, and makes no progress.

@@ -27,7 +27,7 @@ export class WebSockets {
   readonly #sockets = new Set<OpenSocket>();
   readonly #onError: (error: unknown) => void;
   readonly #tickMs: number;
-  #server: Promise<WebSocketServer> | undefined;
+  #server: WebSocketServer | undefined;
   #ticker: NodeJS.Timeout | undefined;
   #isStopped = false;
 
@@ -52,8 +52,11 @@ export class WebSockets {
     // process.
     connection.on('error', () => connection.destroy());
     try {
-      this.#server ??= newServer();
-      const [server, createHandler] = await Promise.all([this.#server, handlerFactory]);
+      const [server, createHandler] = await Promise.all([
+        this.#server ?? newServer(),
+        handlerFactory,
+      ]);
+      this.#server = server;
       server.handleUpgrade(request, connection, head, (socket) => {
         const givenRequestId = request.headers[REQUEST_ID_HEADER];
         const id = requestIdOf(typeof givenRequestId === 'string' ? givenRequestId : undefined);

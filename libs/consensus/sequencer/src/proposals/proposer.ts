@@ -283,7 +283,7 @@ export class Proposer {
     if (refusal !== undefined) return refusal;
     // The log's space is allocated in advance. Entries that no storage can apply would stop all reads.
     const { storages, clock } = this.#sequencer;
-    if (storages.lackDiskSpace(clock.monotonicMs())) return RefusalReason.diskFull;
+    if (storages.cannotFlush(clock.monotonicMs())) return RefusalReason.diskFull;
     // Backpressure: refuse if the storages are too far behind the commit index. `applied` is the
     // index that a majority of them has reached.
     const applied = storages.majorityAppliedIndex();

@@ -37,10 +37,10 @@ describe('the state that storages report', () => {
     [[true], true],
   ])('if the storages that serve have full disks %j, a lack of space is %s', (disks, expected) => {
     const storages = new Storages(members);
-    for (const [i, isDiskFull] of disks.entries())
-      storages.recordBeacon(nodes[i]!, beacon(1, undefined, { isDiskFull }), 0);
-    expect(storages.lackDiskSpace(0)).toBe(expected);
-    expect(storages.lackDiskSpace(STORAGE_SILENT_MS + 1)).toBe(false);
+    for (const [i, cannotFlush] of disks.entries())
+      storages.recordBeacon(nodes[i]!, beacon(1, undefined, { cannotFlush }), 0);
+    expect(storages.cannotFlush(0)).toBe(expected);
+    expect(storages.cannotFlush(STORAGE_SILENT_MS + 1)).toBe(false);
   });
 
   test('a clock entry is due when something has expired and the last one is applied', () => {

@@ -138,11 +138,11 @@ export class Storages {
     return [...this.#lastBeacons.values()].some(({ beacon }) => beacon.space !== undefined);
   }
 
-  /** Whether every majority includes a storage with a full disk, or all storages that serve have one. */
-  lackDiskSpace(nowMs: number): boolean {
+  /** Whether every majority includes a storage that cannot flush, or no storage that serves can. */
+  cannotFlush(nowMs: number): boolean {
     const serves = (node: NodeId): boolean => this.appliedIndexOf(node, nowMs) !== undefined;
     const isFull = (node: NodeId): boolean =>
-      this.#lastBeacons.get(node)?.beacon.isDiskFull === true && serves(node);
+      this.#lastBeacons.get(node)?.beacon.cannotFlush === true && serves(node);
     const { all } = this.#members;
     if (!all.some(isFull)) return false;
     const majorityHasSpace =

@@ -24,11 +24,12 @@ export const indexesApi = {
     Traverse: { audit: { subjectOf: subjectOfTraversal } },
   },
   open(): ApiHooks {
-    let resolver: Promise<LiveQueryResolver> | undefined;
+    let resolver: LiveQueryResolver | undefined;
     return {
       async resolveLiveQuery(...call) {
-        resolver ??= import('./live-range.ts').then((loaded) => loaded.liveQueryResolver());
-        return (await resolver)(...call);
+        const { liveQueryResolver } = await import('./live-range.ts');
+        resolver ??= liveQueryResolver();
+        return resolver(...call);
       },
     };
   },

@@ -47,6 +47,11 @@ export class SchemaGate implements WriteGate {
     return (this.#loading ??= import('./validated-writes.ts').then(
       ({ ValidatedWrites }) =>
         (this.#validatedWrites = new ValidatedWrites(this.#client, this.#memoryBytes)),
+      (error: unknown) => {
+        // The next request tries again, as after a lack of file descriptors.
+        this.#loading = undefined;
+        throw error;
+      },
     ));
   }
 

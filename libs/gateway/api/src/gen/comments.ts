@@ -663,7 +663,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "MemberStatus.match_index": "The last log entry that the leader knows this member to have.",
     "MemberStatus.healthy": "Whether the member's consensus service answers and has no fault. `storage` has its own field.",
     "MemberStatus.address": "The host:port at which the member accepts links from other nodes. Unset with NATS servers, and for a single node. The responding node's own host may be 0.0.0.0 or [::] until another node has reached it.",
-    "MemberStatus.fault": "The reason why the member's consensus service is unhealthy, if known: \"disk-stalled\", \"disk-failing\", \"disk-full\", \"directory-missing\", \"directory-replaced\", \"directory-new\" (it was started without its data), \"stuck\" (it answers, but makes no progress), or \"slow\" (its node is still applying one log entry).",
+    "MemberStatus.fault": "The reason why the member's consensus service is unhealthy, if known: \"disk-stalled\", \"disk-failing\", \"disk-full\", \"no-descriptors\", \"directory-missing\", \"directory-replaced\", \"directory-new\" (it was started without its data), \"stuck\" (it answers, but makes no progress), or \"slow\" (its node is still applying one log entry).",
     "MemberStatus.host": "The host name of the machine that runs the member's consensus service, as last reported to this gateway.",
     "StorageStatus.chain": "A checksum of the log up to `applied_index`. Replicas at the same index have the same checksum.",
     "StorageStatus.fault": "The reason why the storage replica is unhealthy, if known, such as \"disk-stalled\". The codes are those of `MemberStatus.fault`.",

@@ -2244,8 +2244,8 @@ export interface MemberStatus {
   readonly address: string | undefined;
   /**
    * The reason why the member's consensus service is unhealthy, if known: "disk-stalled", "disk-failing", "disk-full",
-   * "directory-missing", "directory-replaced", "directory-new" (it was started without its data), "stuck" (it answers,
-   * but makes no progress), or "slow" (its node is still applying one log entry).
+   * "no-descriptors", "directory-missing", "directory-replaced", "directory-new" (it was started without its data),
+   * "stuck" (it answers, but makes no progress), or "slow" (its node is still applying one log entry).
    */
   readonly fault: string | undefined;
   /** The host name of the machine that runs the member's consensus service, as last reported to this gateway. */

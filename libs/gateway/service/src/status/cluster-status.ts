@@ -14,7 +14,7 @@ import {
   type ProcessWarning,
   SpaceLevel,
 } from '@kvstore/contract';
-import type { NodeId } from '@kvstore/std';
+import { lacksDescriptors, type NodeId } from '@kvstore/std';
 import { capacityStatus } from './capacity-status.ts';
 
 /**
@@ -160,12 +160,22 @@ function memberStatus(node: NodeStatus, leaderConsensus: Consensus | undefined):
   const reportedFault =
     consensus?.founding?.isNameTaken === true ? 'directory-new' : consensus?.diskFault;
   const consensusFault =
-    faultOf(reportedFault, consensus?.spaceError !== undefined, progress?.isStuck) ?? slowness;
+    faultOf(
+      reportedFault,
+      consensus?.spaceError,
+      consensus?.spaceError !== undefined,
+      progress?.isStuck,
+    ) ?? slowness;
   // While all are full, that is a state of the store, and no fault of one member.
   const othersHaveRoom = leaderConsensus?.space?.admission === SpaceLevel.ample;
   const isTooSmall =
     storage?.lacksRoomForSnapshot === true || (othersHaveRoom && storage?.shortDisk !== undefined);
-  const storageFault = faultOf(storage?.diskFault, isTooSmall, progress?.isStorageStuck);
+  const storageFault = faultOf(
+    storage?.diskFault,
+    storage?.flushError,
+    isTooSmall,
+    progress?.isStorageStuck,
+  );
   return {
     node: node.node,
     role: progress === undefined || progress.votes ? 'voter' : 'learner',
@@ -199,10 +209,12 @@ function memberStatus(node: NodeStatus, leaderConsensus: Consensus | undefined):
 /** A cause that the member reports takes precedence over the symptom that the leader sees. */
 function faultOf(
   reportedFault: MemberFault | undefined,
+  writeError: string | undefined,
   isDiskFull: boolean,
   isStuck = false,
 ): MemberFault | null {
   if (reportedFault !== undefined) return reportedFault;
+  if (lacksDescriptors(writeError)) return 'no-descriptors';
   if (isDiskFull) return 'disk-full';
   return isStuck ? 'stuck' : null;
 }

@@ -1,6 +1,7 @@
 /** The warnings of the status about disks that are full, and about work that lacks space. */
 import {
   describeShortages,
+  failedWriteMessage,
   fullStoreMessage,
   type NodeStatus,
   wayOut,
@@ -12,7 +13,7 @@ export function spaceWarnings(nodes: readonly NodeStatus[]): readonly string[] {
 }
 
 function fullDiskWarnings(nodes: readonly NodeStatus[]): readonly string[] {
-  const refusal = fullStoreMessage(nodes);
+  const refusal = fullStoreMessage(nodes) ?? failedWriteMessage(nodes);
   if (refusal !== undefined) return [`${refusal.cause} ${refusal.remedy}`];
   const nearlyFull = nodes.filter(isNearlyFull).map(({ node }) => node);
   if (nearlyFull.length === 0) return [];

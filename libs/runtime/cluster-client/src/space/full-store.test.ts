@@ -67,6 +67,19 @@ test('a refusal has a reason only if another leader would refuse too', async () 
   expect(onlyLeaderFull.refusalOf(growing).extra).toBeUndefined();
 });
 
+test.each([
+  [{ spaceError: 'open log/spare: EMFILE' }, {}, 'has run out of file descriptors'],
+  [{}, { flushError: 'worker: ENFILE' }, 'has run out of file descriptors'],
+  [{}, { flushError: 'open 7.tmp: EACCES' }, 'cannot write its files'],
+])('a refusal names a cause other than a full disk: %j %j', async (leader, storage, cause) => {
+  const { detail, operatorDetail, extra } = (await refusedBy(leader, storage)).refusalOf(essential);
+  expect(detail).toBe(
+    `nothing was written: the store ${cause}. Ask an operator to run \`kvstore status\`.`,
+  );
+  expect(operatorDetail).toContain(Object.values({ ...leader, ...storage })[0]);
+  expect(extra).toBeUndefined();
+});
+
 test('a refusal without any space left asks only operators to free some', async () => {
   const store = await refusedBy({ space: SPACE });
   const { detail, operatorDetail } = store.refusalOf(essential);

@@ -1,7 +1,8 @@
 /**
- * What a gateway knows about a store that refuses writes for lack of disk space (ADR 48). A refusal
- * carries only a code, so the gateway then asks the members for their status. That gives it the
- * message for clients, and shows whether the leader accepts write classes.
+ * What a gateway knows about a store that refuses writes for lack of disk space (ADR 48), or because
+ * it cannot write its files. A refusal carries only a code, so the gateway then asks the members for
+ * their status. That gives it the message for clients, and shows whether the leader accepts write
+ * classes.
  *
  * A store with enough space costs nothing: no status is requested, and no write is classified.
  */
@@ -10,7 +11,12 @@ import type { DefinitionKinds, Outcome } from '@kvstore/state-machine';
 import type { Clock } from '@kvstore/std';
 import type { NodeStatus } from '../kv-cluster.ts';
 import type { PendingWrite } from '../outstanding-batch.ts';
-import { type FullStoreMessage, fullStoreMessage, leaderOf } from './way-out.ts';
+import {
+  failedWriteMessage,
+  type FullStoreMessage,
+  fullStoreMessage,
+  leaderOf,
+} from './way-out.ts';
 import { writeClassOf } from './write-class.ts';
 
 export interface FullStoreOptions {
@@ -26,6 +32,7 @@ interface Report {
   readonly atMs: number;
   readonly acceptsClasses: boolean;
   readonly message: FullStoreMessage | undefined;
+  readonly failedWrite: FullStoreMessage | undefined;
 }
 
 const STATUS_TIMEOUT_MS = 500;
@@ -73,15 +80,16 @@ export class FullStore {
    */
   refusalOf(writeClass: WriteClass): Failure {
     const isExplained = this.isKnown && writeClass !== WriteClass.essential;
-    const message = isExplained ? this.#report?.message : undefined;
+    const shortOfSpace = isExplained ? this.#report?.message : undefined;
+    const message = shortOfSpace ?? (this.isKnown ? this.#report?.failedWrite : undefined);
     const retry = { retryAfterMs: RETRY_AFTER_MS };
     if (message === undefined) {
       const refusal = failure('UNAVAILABLE', `${NO_SPACE_LEFT} ${ASK_OPERATOR}`, retry);
       return { ...refusal, operatorDetail: `${NO_SPACE_LEFT} ${FREE_SPACE}` };
     }
     const cause = `nothing was written: ${message.cause}`;
-    const extra = { reason: STORE_FULL };
-    const refusal = failure('UNAVAILABLE', `${cause} ${ASK_OPERATOR}`, { ...retry, extra });
+    const reason = shortOfSpace && { extra: { reason: STORE_FULL } };
+    const refusal = failure('UNAVAILABLE', `${cause} ${ASK_OPERATOR}`, { ...retry, ...reason });
     return { ...refusal, operatorDetail: `${cause} ${message.remedy}` };
   }
 
@@ -112,6 +120,6 @@ export class FullStore {
     }
     const acceptsClasses = leader?.term === term && leader.space !== undefined;
     const message = fullStoreMessage(nodes);
-    this.#report = { term, atMs, acceptsClasses, message };
+    this.#report = { term, atMs, acceptsClasses, message, failedWrite: failedWriteMessage(nodes) };
   }
 }

@@ -1,6 +1,6 @@
 /** The one message about a full store, for refusals, the status and the console. */
 import { describeShortage, type HistoryHold, type OwnWork, SpaceLevel } from '@kvstore/contract';
-import { sizeText } from '@kvstore/std';
+import { lacksDescriptors, lacksDiskSpace, sizeText } from '@kvstore/std';
 import type { NodeStatus } from '../kv-cluster.ts';
 
 /** Other files are mentioned from this fraction of the disk on. */
@@ -23,6 +23,24 @@ export interface FullStoreMessage {
   readonly cause: string;
   /** What takes the space, and how to free it. Only for callers who may read the status. */
   readonly remedy: string;
+}
+
+/**
+ * Explains a refusal that is not due to a full disk, by the errors of the leader's log and of the
+ * storages. Undefined if there is no such error.
+ */
+export function failedWriteMessage(nodes: readonly NodeStatus[]): FullStoreMessage | undefined {
+  const leader = leaderOf(nodes);
+  const failures = nodes.flatMap(({ node, consensus, storage }) =>
+    [consensus === leader ? leader?.spaceError : undefined, storage?.flushError]
+      .filter((error) => error !== undefined)
+      .map((error) => `${node}: ${error}.`),
+  );
+  if (failures.length === 0 || failures.some(lacksDiskSpace)) return undefined;
+  const [cause, step] = failures.some(lacksDescriptors)
+    ? ['the store has run out of file descriptors.', 'Raise the limit of open files']
+    : ['the store cannot write its files.', 'Fix that'];
+  return { cause, remedy: `${failures.join(' ')} ${step}, and writes resume by themselves.` };
 }
 
 /** Undefined if nothing is refused. */

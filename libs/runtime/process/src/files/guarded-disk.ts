@@ -11,6 +11,7 @@ export function guardedDisk(disk: Disk, waitForDirectory: () => Promise<void>): 
     create: (path) => waitForDirectory().then(() => disk.create(path)),
     rename: (from, to) => waitForDirectory().then(() => disk.rename(from, to)),
     unlink: (path) => waitForDirectory().then(() => disk.unlink(path)),
+    holdDirectory: async (path) => disk.holdDirectory?.(path),
     syncDirectory: (path) => waitForDirectory().then(() => disk.syncDirectory(path)),
     list: (path) => waitForDirectory().then(() => disk.list(path)),
     makeDirectory: (path) => waitForDirectory().then(() => disk.makeDirectory(path)),

@@ -18,6 +18,7 @@ import {
   setFlagsFromString,
 } from 'node:v8';
 import { collectConcurrently, collectNow, systemClock, systemTimers } from '@kvstore/lifecycle';
+import { residentBytes } from '@kvstore/system';
 import { createScavengeHandler } from './forced-gc.ts';
 import { GcMonitor } from './gc-monitor.ts';
 import type { MemoryBudget } from './memory-budget.ts';
@@ -75,7 +76,7 @@ export function tuneHeaps(budget: GarbageBudget): void {
  */
 export function limitGarbage({ garbageBytes, pauseAboveBytes }: GarbageBudget): void {
   const isNearMemoryLimit = (): boolean =>
-    pauseAboveBytes !== undefined && residentBytes() > pauseAboveBytes;
+    pauseAboveBytes !== undefined && (residentBytes() ?? Infinity) > pauseAboveBytes;
   const monitor = new GcMonitor(garbageBytes / 2, isNearMemoryLimit);
   let isMarking = false;
   const collectUnlessMarking = () => (isMarking ? undefined : collectConcurrently());
@@ -105,18 +106,6 @@ function heldBytes(): number {
   // next allocation.
   Buffer.allocUnsafeSlow(DUMMY_BUFFER_BYTES);
   return getHeapStatistics().external_memory + heapSpaceStatistics('old_space').space_used_size;
-}
-
-/**
- * Returns the RSS. Reading it fails if no file descriptor is free. The result is then infinity, so
- * that the process counts as being at its memory limit.
- */
-function residentBytes(): number {
-  try {
-    return process.memoryUsage.rss();
-  } catch {
-    return Number.POSITIVE_INFINITY;
-  }
 }
 
 function heapSpaceStatistics(name: string): HeapSpaceInfo {

@@ -15,6 +15,7 @@ import type { SpaceGauge } from './space-gauge.ts';
 import type { HealthRegistry } from './health-registry.ts';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
+import { lacksDescriptors, lacksDiskSpace } from '@kvstore/std';
 import type { Shutdown } from '@kvstore/lifecycle';
 
 export interface DiskMonitorOptions {
@@ -122,7 +123,7 @@ export class DiskReport {
     this.#isRefusing = refuses;
     if (refuses) {
       this.#log.event('error', `the disk of ${this.#path} takes no more data: ${refusal}`, {
-        consequence: 'reads continue; writes are refused once the remaining space is used up',
+        consequence: 'reads continue; writes are refused once they cannot be stored',
         remedy: remedyFor(refusal),
       });
     } else {
@@ -134,9 +135,9 @@ export class DiskReport {
 function remedyFor(refusal: string): string {
   if (refusal === LOW_SPACE)
     return 'run `kvstore status`, which says what to delete or release, or enlarge the disk';
-  if (/EMFILE|ENFILE/.test(refusal))
-    return 'raise the limit of open files, e.g. with ulimit -n 4096';
-  if (/ENOSPC|EDQUOT|SQLITE_FULL/.test(refusal)) {
+  if (lacksDescriptors(refusal))
+    return 'raise the limit of open files, e.g. with prlimit: writes then resume automatically';
+  if (lacksDiskSpace(refusal)) {
     return 'free space on this disk, or enlarge it: writes then resume automatically';
   }
   return 'fix the cause named in the message: the write is retried automatically';

@@ -9,13 +9,16 @@ import { closeSync, openSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { devNull } from 'node:os';
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
+import { lacksDescriptors } from '@kvstore/std';
 import { descriptorBudget, openFilesMax } from '@kvstore/system';
 
 /** The diagnostics channel that reports each connection accepted by any server of this thread. */
 const ACCEPTED = 'net.server.socket';
+const LIMIT_AGE_MS_MAX = 100;
 
 export class ConnectionRoom {
   #connectionsBelow = descriptorBudget().connectionsBelow;
+  #readAtMs = performance.now();
   readonly #logRefusal: () => void;
 
   constructor(log: EventLog) {
@@ -32,9 +35,11 @@ export class ConnectionRoom {
   /** Closes the socket and returns false if there is no room for it. */
   admit(socket: Socket): boolean {
     const next = nextDescriptor();
-    // Read the limit again, because it can be raised while the process runs.
-    if (next >= this.#connectionsBelow)
+    // Read the limit again, because it can be raised or lowered while the process runs.
+    if (next >= this.#connectionsBelow || performance.now() - this.#readAtMs >= LIMIT_AGE_MS_MAX) {
       this.#connectionsBelow = descriptorBudget().connectionsBelow;
+      this.#readAtMs = performance.now();
+    }
     if (next < this.#connectionsBelow) return true;
     socket.destroy();
     this.#logRefusal();
@@ -60,6 +65,6 @@ function nextDescriptor(): number {
     return descriptor;
   } catch (error) {
     // A sandbox may forbid the file, which says nothing about descriptors.
-    return (error as NodeJS.ErrnoException).code === 'EMFILE' ? Infinity : 0;
+    return lacksDescriptors(String(error)) ? Infinity : 0;
   }
 }

@@ -31,6 +31,24 @@ const stored: fc.Arbitrary<Stored> = fc.oneof(
 );
 
 describe('Memtable', () => {
+  test('rolls back to its mark, also a second time', async () => {
+    const writes = fc.array(fc.tuple(key, stored), { maxLength: 60 });
+    const firstByte = (bytes: Uint8Array): number => Math.min(1, bytes.length);
+    await fc.assert(
+      fc.property(writes, writes, writes, (kept, first, second) => {
+        let memtable = new Memtable(firstByte);
+        for (const write of kept) memtable.put(...write);
+        memtable.mark();
+        const marked = entries(memtable.ascend(NOTHING));
+        for (const attempt of [first, second]) {
+          for (const write of attempt) memtable.put(...write);
+          memtable = memtable.rollBackInto(new Memtable(firstByte));
+          expect(entries(memtable.ascend(NOTHING))).toEqual(marked);
+        }
+      }),
+    );
+  });
+
   test('agrees with a sorted map on every read, in both directions, and from shared memory', async () => {
     await fc.assert(
       fc.property(

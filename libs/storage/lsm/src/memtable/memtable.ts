@@ -37,7 +37,7 @@
  *     version may be inserted later, so the scan still checks the next node.
  */
 import { assert, SeededRandom } from '@kvstore/std';
-import type { CursorEntry } from '../cursor-entry.ts';
+import { CursorEntry } from '../cursor-entry.ts';
 import type { Cursor, Layer } from '../cursor.ts';
 import { KEY_BYTES_MAX, TOMBSTONE, type FilterPrefixLength, type Stored } from '../stored.ts';
 import { Arena, CHUNK_WORDS_LOG2, WORD_MASK } from './arena.ts';
@@ -96,6 +96,11 @@ export class Memtable implements Layer {
   #supersededValueBytes = 0;
   #bytes = 0;
   #isFrozen = false;
+  /** The node that was inserted last, now and at `mark`. Later nodes have higher addresses. */
+  #newestNode = END;
+  #markedNode = END;
+  /** The values that were overwritten since `mark`, each as three numbers: node, address, length. */
+  #overwritten: number[] = [];
   /**
    * The search key: the key that is being looked up or inserted. The private methods read it from
    * here, as words or as bytes.
@@ -177,11 +182,40 @@ export class Memtable implements Layer {
   put(key: Uint8Array, value: Stored): void {
     assert(!this.#isFrozen, 'a frozen memtable must not be written');
     assert(key.length <= KEY_BYTES_MAX, 'a key must not exceed the maximum length');
-    this.#setValue(this.#findOrInsert(key), value);
+    const node = this.#findOrInsert(key);
+    if (node > this.#newestNode) this.#newestNode = node;
+    else if (node <= this.#markedNode)
+      this.#overwritten.push(node, this.#word(node, VALUE_ADDRESS), this.#word(node, VALUE_LENGTH));
+    this.#setValue(node, value);
     if (value !== TOMBSTONE && value.length > this.#valueBytesMax) {
       this.#valueBytesMax = value.length;
     }
     this.#bytes = this.#nodes.usedBytes + this.#values.usedBytes;
+  }
+
+  /** Sets the point to which `rollBackInto` returns. */
+  mark(): void {
+    this.#markedNode = this.#newestNode;
+    this.#overwritten = [];
+  }
+
+  /** Copies the content as of the last `mark` into an empty memtable, which replaces this one. */
+  rollBackInto(fresh: Memtable): Memtable {
+    for (let at = this.#overwritten.length - 3; at >= 0; at -= 3) {
+      const [node = END, address = 0, length = 0] = this.#overwritten.slice(at, at + 3);
+      this.#setWord(node, VALUE_ADDRESS, address);
+      this.#setWord(node, VALUE_LENGTH, length);
+    }
+    const entry = new CursorEntry();
+    for (let node = this.firstNode(); node !== END; node = this.nextOf(node)) {
+      if (node > this.#markedNode) continue;
+      this.fillEntry(node, entry);
+      fresh.put(entry.copyKey(), this.valueOf(node));
+    }
+    // Keys arrive in order, so no insertion has superseded a version.
+    fresh.#supersededValueBytes = this.#supersededValueBytes;
+    fresh.mark();
+    return fresh;
   }
 
   find(key: Uint8Array): Stored | undefined {

@@ -41,6 +41,10 @@ export class SuperVersion {
     return new SuperVersion(this.active, this.frozen.slice(0, -1), levels);
   }
 
+  withActive(active: Memtable): SuperVersion {
+    return new SuperVersion(active, this.frozen, this.levels);
+  }
+
   withLevels(levels: Levels): SuperVersion {
     return new SuperVersion(this.active, this.frozen, levels);
   }

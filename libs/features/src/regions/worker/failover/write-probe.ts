@@ -9,6 +9,7 @@
 import type { KvAdmin, KvCluster, NodeStatus } from '@kvstore/cluster-client';
 import { type Failure, isDirectoryFault, isFailure, SpaceLevel } from '@kvstore/contract';
 import { LEVEL_FLOOR, type WriteRequest } from '@kvstore/state-machine';
+import { lacksDescriptors } from '@kvstore/std';
 import { FAILOVER_KIND } from '../../apply/local-kinds.ts';
 
 type Client = Pick<KvCluster, 'write'> & { readonly admin: Pick<KvAdmin, 'status'> };
@@ -57,6 +58,7 @@ export class WriteProbe {
 function leaderProblem(nodes: readonly NodeStatus[]): string | undefined {
   const leader = nodes.find(({ consensus }) => consensus?.role === 'leader')?.consensus;
   if (isDirectoryFault(leader?.diskFault)) return 'the leader has lost its data directory';
+  if (lacksDescriptors(leader?.spaceError)) return 'the leader has run out of file descriptors';
   const { admission = SpaceLevel.ample } = leader?.space ?? {};
   const isFull = admission >= SpaceLevel.low || leader?.spaceError !== undefined;
   return isFull ? 'the disk of the leader is full' : undefined;
