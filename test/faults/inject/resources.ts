@@ -54,6 +54,11 @@ export function slowDisks(delayMs: number): Injector {
   };
 }
 
+/** Sets only the soft limit, which can be raised again. */
+export function setSoftFileLimit(pid: number, limit: number): void {
+  execFileSync('prlimit', ['--pid', String(pid), `--nofile=${limit}:`]);
+}
+
 /** Lowers the hard limit too, to which Node.js raises its soft limit. In most containers this cannot be undone. */
 export function limitOpenFiles(pid: number, limit: number): void {
   execFileSync('prlimit', ['--pid', String(pid), `--nofile=${limit}`]);

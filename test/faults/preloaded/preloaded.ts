@@ -9,6 +9,7 @@ export type PreloadedModule =
   | 'clock'
   | 'faketime'
   | 'host-names'
+  | 'quick-scrubber'
   | 'slow-disk'
   | 'slow-values'
   | 'stalls'

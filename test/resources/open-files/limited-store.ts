@@ -1,0 +1,93 @@
+/** A store of real processes, each with a limit of open files, behind one interface for all layouts. */
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { crash } from '@kvstore/std';
+import { eventually, freePort, needsLinux } from '@kvstore/testing';
+import { ClusterProcess, type Layout, LAYOUTS } from '../../support/cluster-process.ts';
+import { NodeProcess, root } from '../../support/node-process.ts';
+
+export const LIMIT = 256;
+const LAUNCHER = ['prlimit', `--nofile=${LIMIT}`] as const;
+
+export interface LimitedStore {
+  /** The URLs of the REST ports, and the addresses of the gRPC ports. */
+  readonly rest: readonly string[];
+  readonly grpc: readonly string[];
+  /** The running processes. */
+  processes(): readonly LimitedProcess[];
+  /** Kills the process, and starts it again. */
+  restart(name: string): Promise<void>;
+  logs(): string;
+  stop(): Promise<unknown>;
+}
+
+interface LimitedProcess {
+  readonly name: string;
+  readonly pid: number;
+  /** The URL of its metrics, if the process has a storage. */
+  readonly storageMetrics: string | undefined;
+}
+
+type Env = Readonly<Record<string, string>>;
+
+export function startLimited(layout: Layout | 'single', folder: string, more: Env = {}) {
+  needsLinux();
+  const backups = join(folder, 'backups');
+  mkdirSync(backups);
+  const env = { KVSTORE_MEMTABLE_SIZE: '1MB', KVSTORE_BACKUP_FOLDER: backups, ...more };
+  const dataDir = join(folder, 'data');
+  return layout === 'single' ? startNode(dataDir, env) : startCluster(dataDir, env, layout);
+}
+
+async function startNode(dataDir: string, env: Env): Promise<LimitedStore> {
+  const options = {
+    dataDir,
+    program: [...LAUNCHER, process.execPath, join(root, 'dist/standalone/main.js')],
+    args: ['--http-port', String(await freePort()), '--grpc-port', String(await freePort())],
+    env,
+  } as const;
+  let node = await NodeProcess.start(options);
+  const nodes = [node];
+  const running = new Set<NodeProcess>();
+  const track = (started: NodeProcess): void => {
+    running.add(started);
+    started.exited().then(() => running.delete(started), crash);
+  };
+  track(node);
+  return {
+    rest: [node.rest],
+    grpc: [node.grpc],
+    processes: () =>
+      [...running].map(({ pid, metrics }) => ({ name: 'node', pid, storageMetrics: metrics })),
+    async restart() {
+      await node.kill();
+      node = await NodeProcess.start(options);
+      nodes.push(node);
+      track(node);
+    },
+    logs: () => nodes.map(({ output }) => output).join(''),
+    stop: () => node.stop(),
+  };
+}
+
+async function startCluster(dataDir: string, env: Env, layout: Layout): Promise<LimitedStore> {
+  const args = LAYOUTS[layout];
+  const cluster = await ClusterProcess.start({ dataDir, args, env, launcher: LAUNCHER });
+  return {
+    rest: cluster.http,
+    grpc: cluster.grpc,
+    processes: () =>
+      cluster.file.processes
+        .filter(({ state }) => state === 'running')
+        .map(({ name, pid, app, metrics }) => {
+          const hasStorage = app === 'storage' || app === 'node';
+          return { name, pid, storageMetrics: hasStorage ? (metrics as string) : undefined };
+        }),
+    async restart(name) {
+      await cluster.kill(name);
+      await eventually(`${name} runs again`, () => cluster.member(name).state === 'running');
+    },
+    logs: () => cluster.file.processes.map(({ name }) => `${name}:\n${cluster.log(name)}`).join(''),
+    stop: () => cluster.stop(),
+  };
+}
