@@ -208,10 +208,10 @@ describe('freezing', () => {
 
 describe('back-pressure', () => {
   test.each([
-    new DiskError('DISK_FULL', 'no space left'),
-    new DiskError('NO_RESOURCES', 'no descriptor left'),
-    new Error('no worker'),
-  ])('while flushes fail with "%s" starts only when a reserve is used up', async (error) => {
+    ['on a full disk', new DiskError('DISK_FULL', 'no space left')],
+    ['without descriptors', new DiskError('NO_RESOURCES', 'EMFILE')],
+    ['after another failed flush', new Error('no worker')],
+  ])('%s starts only when a reserve is used up', async (_, error) => {
     const bench = new Bench();
     const engine = await bench.open({ memtableBytes: 1, numMemtables: 1 });
     bench.segments.hook = () => {
@@ -478,7 +478,6 @@ describe('closing', () => {
       throw new DiskError('NO_RESOURCES', 'no file descriptor left');
     };
     writeEntry(engine, 'a');
-    writeEntry(engine, 'fills the reserve', 8 * 1024 * 1024);
     const waiting = expect(engine.whenWritable()).rejects.toThrow('no file descriptor left');
     await expect(engine.close()).rejects.toThrow('no file descriptor left');
     await waiting;

@@ -264,8 +264,8 @@ export class LsmEngine {
    */
   get cannotFlush(): boolean {
     const error = this.#writeError;
-    if (error === undefined || this.#terminationReason !== undefined) return false;
-    return isShortage(error) || this.#isBackedUp;
+    const isRetried = this.#terminationReason === undefined && this.#closing === undefined;
+    return error !== undefined && isRetried && (isShortage(error) || this.#isBackedUp);
   }
 
   /** The failure that keeps entries from becoming durable. */
