@@ -33,6 +33,15 @@ function shortened(text: string): string {
   return `${text.slice(0, half)}...${text.slice(-half)}`.toWellFormed();
 }
 
+/** The items that begin within `DETAIL_LENGTH_MAX` characters of the list's JSON. */
+function firstItems(items: readonly unknown[]): readonly unknown[] {
+  let length = 0;
+  const last = items.findIndex(
+    (item) => (length += JSON.stringify(item).length) > DETAIL_LENGTH_MAX,
+  );
+  return last === -1 ? items : items.slice(0, last + 1);
+}
+
 const sharedWriter = new ProtoWriter();
 
 /**
@@ -50,7 +59,12 @@ function statusBytes(failure: Failure, requestId: string): Buffer {
       info.message(3, (entry) =>
         entry
           .entryText(1, name)
-          .entryText(2, typeof value === 'string' ? value : JSON.stringify(value)),
+          .entryText(
+            2,
+            typeof value === 'string'
+              ? value
+              : JSON.stringify(Array.isArray(value) ? firstItems(value) : value),
+          ),
       );
     }
   });
