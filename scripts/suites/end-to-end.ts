@@ -29,5 +29,5 @@ export const END_TO_END = [
   'libs/**/hostile-bytes',
 ];
 
-/** Exceptions from that list: the simulator, and one pass through a real node and a real cluster. */
-export const ALSO_UNITS = ['test/sim/**', 'test/smoke/**'];
+/** Exceptions from that list: the simulator, one pass through a real node and a real cluster, and a check of the proto. */
+export const ALSO_UNITS = ['test/sim/**', 'test/smoke/**', 'test/heavy/worst-requests'];

@@ -44,6 +44,7 @@ const ERROR_PAGE = readFileSync(join(root, 'docs/reference/errors.md'), 'utf8');
 /** Longer than the store's longest time limit. */
 const DEADLINE_MS = 300_000;
 const { service } = loadProto();
+const BYTES_FIELDS = new Set(['value', 'if_value_match']);
 const same = (bytes: Buffer): Buffer => bytes;
 
 export class Clients {
@@ -142,7 +143,7 @@ function grpcCall(name: string, request: Fields): GrpcCall {
 }
 
 function withBytes(value: unknown, name = ''): unknown {
-  if (typeof value === 'string' && name === 'value') return Buffer.from(value);
+  if (typeof value === 'string' && BYTES_FIELDS.has(name)) return Buffer.from(value);
   if (Array.isArray(value)) return value.map((item) => withBytes(item));
   if (typeof value !== 'object' || value === null) return value;
   return Object.fromEntries(

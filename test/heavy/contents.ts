@@ -13,6 +13,7 @@ export interface Content {
   readonly batchItems?: number;
   /** Only the first keys get the lease, where all would exceed the work limit. */
   readonly leasedKeys?: number;
+  readonly isLeftOutOfCi?: true;
   readonly isJson: boolean;
   key(n: number): string;
   /** Values of different `version` share no index row. */
@@ -71,6 +72,15 @@ export const CONTENTS = {
         'v'.repeat(Limits.tagValueBytesMax),
       ]),
     ),
+  },
+  /** Requests that walk a range pay for each key. */
+  'many small keys': {
+    keys: amount(2_000, 100_000),
+    leasedKeys: 10_000,
+    isLeftOutOfCi: true,
+    isJson: false,
+    key: numbered,
+    value: String,
   },
 } as const satisfies Readonly<Record<string, Content>>;
 

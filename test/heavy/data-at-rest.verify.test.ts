@@ -9,7 +9,7 @@ import type { CappedNode } from './capped-store.ts';
 import { type Answer, base64, type Clients, etcdRange } from './clients.ts';
 import { PREFIX, times } from './contents.ts';
 import type { Fields } from './rest-request.ts';
-import { addIndexes, putInBatches } from './scene.ts';
+import { addIndexes, putInBatches } from './workload.ts';
 import { Stage } from './stage.ts';
 import { report } from './trial.ts';
 

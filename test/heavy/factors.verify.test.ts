@@ -12,10 +12,12 @@ import { rows } from '../../apps/gateway/test/access/operations.ts';
 import { CLI_MAIN } from '../support/command-line.ts';
 import { webhookReceiver } from '../support/peers/sink-receiver.ts';
 import { Clients, PROTOCOLS } from './clients.ts';
-import { CONTENTS, PREFIX, times } from './contents.ts';
+import { type Content, CONTENTS, PREFIX, times } from './contents.ts';
 import { BURSTS } from './bursts.ts';
-import { addIndexes, Scene } from './scene.ts';
+import { Scene } from './scene.ts';
 import { Stage } from './stage.ts';
+import { sampleOf } from './sample-requests.ts';
+import { addIndexes } from './workload.ts';
 import { entryOf, WORST } from './worst-requests.ts';
 
 const LIMIT_MIB = 512;
@@ -36,8 +38,13 @@ async function startPair() {
     KVSTORE_MIRROR_PEER: `http://127.0.0.1:${peer.port}`,
     KVSTORE_SINK_DESTINATIONS: JSON.stringify([{ name: 'out', ...receiver.destination }]),
   });
+  // CI runs no jobs.
+  const backups = IS_CI ? {} : { KVSTORE_BACKUP_FOLDER: stage.folder() };
   const [primary, standby] = await Promise.all([
-    stage.node(LIMIT_MIB, { dataDir: join(stage.folder(), 'primary'), env: envOf(toStandby) }),
+    stage.node(LIMIT_MIB, {
+      dataDir: join(stage.folder(), 'primary'),
+      env: { ...envOf(toStandby), ...backups },
+    }),
     stage.node(LIMIT_MIB, { dataDir: join(stage.folder(), 'standby'), env: envOf(toPrimary) }),
   ]);
   toPrimary.redirect(Number(new URL(primary.addresses.rest).port));
@@ -67,7 +74,8 @@ async function untilDelivered(primary: Clients, mirror: Clients): Promise<void> 
   );
 }
 
-for (const [place, [title, content]] of Object.entries(CONTENTS).entries()) {
+for (const [place, [title, content]] of Object.entries<Content>(CONTENTS).entries()) {
+  if (IS_CI && content.isLeftOutOfCi) continue;
   test(
     `a capped node survives every operation on ${title}`,
     () => {
@@ -75,13 +83,15 @@ for (const [place, [title, content]] of Object.entries(CONTENTS).entries()) {
       return forSeeds(SEEDS, async (dice) => {
         const { trial, mirror } = await startPair();
         const scene = new Scene(trial, content, dice);
-        await scene.addFactors();
         await scene.fill();
         await trial.clients.require('SinkAdd', { name: 'all', destination: 'out', prefix: PREFIX });
         await scene.write(turn);
         await scene.read(amount(1, 4, 1));
+        await scene.runJobs('job');
         await scene.remove(turn++);
-        await scene.expire(amount(1, content.keys, 1));
+        await scene.runJobs('restore');
+        if (!IS_CI) await trial.deleteAll();
+        await scene.expire(amount(1, Math.min(content.keys, 1_000), 1));
         await trial.step('sink and mirror', () => untilDelivered(trial.clients, mirror));
         await trial.killAndRestart();
         await trial.deleteAll();
@@ -97,7 +107,7 @@ test(
   async () => {
     const trial = stage.trial(await stage.node(LIMIT_MIB));
     for (const name of operationNames.filter((each) => !(each in WORST))) {
-      const { request } = rows[name];
+      const request = sampleOf(name);
       const inflated = Object.entries(request).map(([field, value]) => ({
         ...request,
         [field]: inflate(value),

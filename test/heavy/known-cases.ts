@@ -4,9 +4,10 @@ import { etcdRange } from './clients.ts';
 import { codesOf } from './bursts.ts';
 import { PREFIX, times } from './contents.ts';
 import { graphqlPost } from './graphql-request.ts';
-import { addIndexes, putAll } from './scene.ts';
+import { putAll } from './scene.ts';
 import { report, type Trial } from './trial.ts';
 import { type WatchKind, whileWatching } from './watchers.ts';
+import { addIndexes } from './workload.ts';
 
 /** `valueBytesMax`: the largest value that the memory of the store is documented for. */
 type Case = (trial: Trial, valueBytesMax: number) => Promise<unknown>;

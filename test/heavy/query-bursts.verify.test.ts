@@ -8,7 +8,7 @@ import { codesOf } from './bursts.ts';
 import type { CappedNode } from './capped-store.ts';
 import { PREFIX, times } from './contents.ts';
 import { openHttp } from './http-request.ts';
-import { addIndexes, putInBatches } from './scene.ts';
+import { addIndexes, putInBatches } from './workload.ts';
 import { Stage } from './stage.ts';
 import { report, type Trial } from './trial.ts';
 

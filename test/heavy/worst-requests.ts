@@ -1,6 +1,6 @@
 /**
- * The legal request of each operation that causes the most work. An operation that is not listed here is
- * sent with its sample from the access matrix, so a new operation is covered as soon as it is declared.
+ * The legal request of each operation that causes the most work. `further-requests.ts` has more, and
+ * `sample-requests.ts` lists the operations that need none.
  */
 import type { OperationName } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
@@ -15,14 +15,23 @@ export interface Material {
   readonly lease: number;
   /** Differs for each request. */
   readonly version: number;
+  /** The revision at which the keys were written, and the id of the newest backup. */
+  readonly revision: number;
+  readonly backup: string;
 }
 
 /**
  * `read`: changes no key of the scene. `atomic`: changes nothing if it is refused. `stepwise`: may have
  * changed some keys when it fails. `removal`: deletes many keys, and must not be refused.
+ * `job`: goes on in the background. `restore`: a job that writes the keys which were removed.
  */
-export type Effect = 'read' | 'atomic' | 'stepwise' | 'removal';
-type Worst = readonly [Effect, (material: Material) => Fields];
+export type Effect = 'read' | 'atomic' | 'stepwise' | 'removal' | 'job' | 'restore';
+export type Worst = readonly [Effect, (material: Material) => Fields];
+
+/** For a title such as `Put` or `Put: conditions`. */
+export function operationIn(title: string): OperationName {
+  return title.split(':')[0] as OperationName;
+}
 
 const INDEX = 'tags-0';
 export const SCHEMA = JSON.stringify({
@@ -35,7 +44,10 @@ const ETCD_OPERATIONS = 128;
 const prefix = PREFIX;
 const limit = 1_000;
 
-export function entryOf({ content, lease, version }: Material, n: number): Fields {
+export function entryOf(
+  { content, lease, version }: Pick<Material, 'content' | 'lease' | 'version'>,
+  n: number,
+): Fields {
   return {
     key: content.key(n),
     value: content.value(version),
@@ -50,7 +62,7 @@ function inlineValue({ content, version }: Material): string {
 }
 
 /** As many new entries as fit one request. */
-function entriesOf(material: Material, countMax: number, bytesMax = BODY_BYTES): Fields[] {
+export function entriesOf(material: Material, countMax: number, bytesMax = BODY_BYTES): Fields[] {
   const { content } = material;
   const entry = { ...entryOf(material, 0), value: inlineValue(material) };
   const count = Math.min(countMax, Math.ceil(bytesMax / JSON.stringify(entry).length) - 1);

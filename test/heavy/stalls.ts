@@ -1,0 +1,124 @@
+/**
+ * `npm run stalls [-- PATTERN]`: the median put of one caller, alone and while another loops on each
+ * worst request. It may rise to five times its usual time plus 100 ms. `PATTERN` is a regular
+ * expression for "REQUEST on CONTENT". Exits with 1 if a request misses that bound.
+ */
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { Worker } from 'node:worker_threads';
+import { median } from '../../bench/measure/statistics.ts';
+import { cell, markdownTable, progress } from '../../bench/report/table.ts';
+import { Teardown } from '../../bench/teardown.ts';
+import { NodeProcess } from '../support/node-process.ts';
+import { Clients } from './clients.ts';
+import { type Content, CONTENTS, PREFIX } from './contents.ts';
+import { type Action, Workload } from './workload.ts';
+
+const USUAL_MS = 1_000;
+/** A first look is extended if it shows more than a quarter of the allowed delay. */
+const FIRST_LOOK_MS = 150;
+const SECOND_LOOK_MS = 1_500;
+const pattern = new RegExp(process.argv[2] ?? '', 'i');
+
+interface Row {
+  readonly name: string;
+  readonly usualMs: number;
+  readonly loadedMs: number;
+  readonly slowestMs: number;
+  readonly codes: string;
+}
+
+const boundOf = (usualMs: number): number => 5 * usualMs + 100;
+
+async function putTimesDuring(bystander: Worker, work: () => Promise<unknown>): Promise<number[]> {
+  bystander.postMessage('start', []);
+  await once(bystander, 'message');
+  await work();
+  bystander.postMessage('stop', []);
+  return ((await once(bystander, 'message')) as [number[]])[0];
+}
+
+/** One round of a loop. A removal needs keys to remove, and a restore keys to write. */
+async function runOnce(
+  clients: Clients,
+  workload: Workload,
+  { effect, ways }: Action,
+): Promise<string> {
+  if (effect === 'restore') await clients.send('REST', 'DeleteRange', { prefix: PREFIX });
+  const { code } = await ways[0]!.send();
+  if (effect === 'removal') await workload.fill();
+  if (effect === 'job' || effect === 'restore') await workload.untilIdle();
+  return code;
+}
+
+async function measure(title: string, content: Content, teardown: Teardown): Promise<Row[]> {
+  const directory = teardown.temporaryDirectory();
+  const env = {
+    KVSTORE_ETCD_PORT: '0',
+    KVSTORE_ETCD_NAMESPACE: 'default',
+    KVSTORE_BACKUP_FOLDER: join(directory, 'backups'),
+  };
+  const node = await NodeProcess.start({ dataDir: join(directory, 'node'), env });
+  teardown.add(() => node.kill());
+  const clients = new Clients(node);
+  teardown.add(() => clients.close());
+  const bystander = new Worker(join(import.meta.dirname, 'bystander.ts'), {
+    workerData: node.rest,
+  });
+  teardown.add(async () => void (await bystander.terminate()));
+  const workload = new Workload(clients, content);
+  const effects = ['read', 'job', 'atomic', 'stepwise', 'removal', 'restore'] as const;
+  const actions = effects
+    .flatMap((effect) => workload.actions(effect))
+    .filter(({ name }) => pattern.test(`${name} on ${title}`));
+  if (actions.length === 0) return [];
+  await workload.addFactors();
+  await workload.fill();
+  await workload.untilIdle();
+  const usualMs = median(await putTimesDuring(bystander, () => pause(USUAL_MS)));
+  const rows: Row[] = [];
+  for (const action of actions) {
+    const beganMs = performance.now();
+    const codes = new Set<string>();
+    const loopUntil = (ms: number) =>
+      putTimesDuring(bystander, async () => {
+        while (performance.now() - beganMs < ms)
+          codes.add(await runOnce(clients, workload, action).catch(String));
+      });
+    const times = await loopUntil(FIRST_LOOK_MS);
+    if (!(median(times) < boundOf(usualMs) / 4)) times.push(...(await loopUntil(SECOND_LOOK_MS)));
+    const name = `${action.name} on ${title}`;
+    rows.push({
+      name,
+      usualMs,
+      loadedMs: median(times),
+      slowestMs: Math.max(...times),
+      codes: [...codes].join(),
+    });
+    progress(
+      `${name}: ${cell(median(times))} ms, in ${cell((performance.now() - beganMs) / 1_000, 1)} s`,
+    );
+  }
+  return rows;
+}
+
+const rows: Row[] = [];
+for (const [title, content] of Object.entries(CONTENTS)) {
+  const teardown = new Teardown();
+  rows.push(...(await measure(title, content, teardown).finally(() => teardown.run())));
+}
+const misses = ({ usualMs, loadedMs }: Row): boolean => loadedMs > boundOf(usualMs);
+const lines = rows
+  .toSorted((a, b) => b.loadedMs - a.loadedMs)
+  .map((row) => [
+    row.name,
+    cell(row.usualMs, 1),
+    cell(row.loadedMs, 1),
+    cell(row.slowestMs),
+    row.codes,
+    misses(row) ? 'missed' : '',
+  ]);
+const header = ['request', 'usual ms', 'loaded ms', 'slowest ms', 'answers', 'bound'];
+process.stdout.write(`${markdownTable(header, lines)}\n`);
+process.exitCode = rows.some(misses) ? 1 : 0;
