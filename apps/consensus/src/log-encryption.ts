@@ -19,9 +19,9 @@
  * Consensus does not decode commands, so it asks the storages for the feature level until
  * `LEVEL_FLOOR` is reached.
  */
-import { readdirSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import { BEFORE_RECOVERY_PREFIX } from '@kvstore/config';
+import { pathsWithPrefix } from '@kvstore/files';
 import {
   tryRequestControl,
   ControlOperation,
@@ -128,9 +128,7 @@ export class LogEncryption implements EncryptableData {
       plaintextBytes: log.plaintextBytes + (archive?.plaintextBytes ?? 0),
       bytesByMasterKey,
       // The folders in which `kvstore recover` has kept old data, which may be plain text.
-      plainLeftovers: readdirSync(dataDir)
-        .filter((name) => name.startsWith(BEFORE_RECOVERY_PREFIX))
-        .map((name) => join(dataDir, name)),
+      plainLeftovers: pathsWithPrefix(dataDir, BEFORE_RECOVERY_PREFIX),
     };
   }
 

@@ -2,9 +2,9 @@
  * Folders with old data of a storage. Nothing reads them, and a reseal (re-encryption of the stored
  * data) skips them.
  */
-import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { BEFORE_RECOVERY_PREFIX, REMOVED_NODES_FOLDER } from '@kvstore/config';
+import { pathsWithPrefix } from '@kvstore/files';
 import type { NodeContext } from '@kvstore/process';
 
 /**
@@ -20,10 +20,4 @@ export function leftoversOf({
     ...pathsWithPrefix(dirname(dataPath), BEFORE_RECOVERY_PREFIX),
     ...pathsWithPrefix(join(dirname(dataPath), REMOVED_NODES_FOLDER), ''),
   ];
-}
-
-function pathsWithPrefix(folder: string, prefix: string): string[] {
-  if (!existsSync(folder)) return [];
-  const names = readdirSync(folder).filter((name) => name.startsWith(prefix));
-  return names.map((name) => join(folder, name));
 }

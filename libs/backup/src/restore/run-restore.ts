@@ -14,6 +14,7 @@ import { BackupError } from '../backup-error.ts';
 import { countLive } from '../scratch/count-live.ts';
 import type { KeySelection } from '../scratch/live-keys.ts';
 import { rebuild, type Rebuilt } from '../scratch/rebuild.ts';
+import { scratchFailure } from '../scratch/scratch-failure.ts';
 import { ScratchStore, type ScratchStoreOptions } from '../scratch/scratch-store.ts';
 import type { WorkRoom } from '../work-room.ts';
 import { lostOrderWarnings, orderedByCreation } from './creation-order.ts';
@@ -94,7 +95,9 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
 
 /** Call when the restore will not be resumed. */
 export async function removeScratch(folder: string): Promise<void> {
-  await rm(folder, { recursive: true, force: true });
+  await rm(folder, { recursive: true, force: true }).catch((error: unknown) => {
+    throw scratchFailure(folder, error);
+  });
 }
 
 export function settingsOf(scratch: ScratchStore): Settings {

@@ -19,8 +19,9 @@ export async function withRestored<Result>(
   use: (scratch: ScratchStore) => Promise<Result>,
 ): Promise<Result> {
   const { files, folder } = options.repository;
-  // Errors are ignored here, because opening the store reports a folder that cannot be used.
-  await rm(options.folder, { recursive: true, force: true }).catch(() => undefined);
+  // Errors are ignored, because opening the store reports a folder that cannot be used.
+  const clear = () => rm(options.folder, { recursive: true, force: true }).catch(() => undefined);
+  await clear();
   const scratch = await ScratchStore.open({ ...options, backupKeys: folder.keys });
   try {
     await installBackup(scratch, files, options.backup, (sha256, from) => {
@@ -30,7 +31,7 @@ export async function withRestored<Result>(
     return await use(scratch);
   } finally {
     await scratch.close();
-    await rm(options.folder, { recursive: true, force: true });
+    await clear();
   }
 }
 

@@ -6,7 +6,7 @@ import { KeyServiceError, KeyUnavailableError } from '@kvstore/encryption';
 import { ManifestError, SegmentError } from '@kvstore/lsm';
 import { DirectoryInUseError } from '@kvstore/sqlite';
 import { FeatureLevelError } from '@kvstore/state-machine';
-import { DecodeError, DiskError } from '@kvstore/std';
+import { DecodeError, DiskError, lacksDescriptors } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 
 /**
@@ -36,6 +36,8 @@ export function scratchFailure(folder: string, error: unknown): unknown {
     const remedy = 'Set backup_key or backup_key_also to that key, or remove the folder.';
     return new BackupError('WRONG_KEY', what, remedy, error);
   }
+  if (lacksDescriptors(String(error)))
+    return scratchError((error as Error).message, 'Raise the limit of open files.', error);
   if (error instanceof DiskError) {
     return scratchError(
       error.message,

@@ -266,8 +266,6 @@ export class RestoreService {
       .run('restore', async () => {
         // It was cancelled in the queue.
         if (hasEnded(progress.checkpoint)) return;
-        // A resumed restore keeps its scratch store.
-        await (origin === 'new' ? removeScratch(this.#scratchPath) : undefined);
         await this.#run(progress, origin, cancelled.signal);
       })
       .catch(this.#options.onFatal)
@@ -307,6 +305,8 @@ export class RestoreService {
     try {
       signal.throwIfAborted();
       if (origin === 'resumed' && (await this.#options.wasTakenOver())) throw supersededError();
+      // A resumed restore keeps its scratch store.
+      if (origin === 'new') await removeScratch(this.#scratchPath);
       await progress.save();
       progress.beginPhase('choosing');
       await retrier.run(async () => {

@@ -4,5 +4,6 @@
  * gives a folder a `.gitignore`.
  */
 export { AtomicFile } from './atomic-file.ts';
+export { pathsWithPrefix } from './folder-listing.ts';
 export { GIT_IGNORE, keepOutOfGit, writeGitIgnore } from './git-ignore.ts';
 export { replaceFile, replaceFileSync } from './replace-file.ts';
