@@ -17,7 +17,17 @@ export function httpFetch(security: Security): Fetch {
     keepAlive: true,
     connectionsMax: CONNECTIONS,
   });
-  return async (url, request) => client.send(new URL(url), request, answerOf);
+  return async (address, request) => {
+    const url = new URL(address);
+    try {
+      return await client.send(url, request, answerOf);
+    } catch (error) {
+      // If a NAT has dropped this connection, the idle ones are probably gone too.
+      const idle = Object.values(client.agentOf(url.protocol).freeSockets).flat();
+      for (const socket of idle) socket?.destroy();
+      throw error;
+    }
+  };
 }
 
 function answerOf(response: IncomingMessage): FetchAnswer {
