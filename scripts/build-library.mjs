@@ -27,6 +27,7 @@ const manifest = {
   sideEffects: false,
   browser: {
     './src/http/dispatcher/dispatcher-wire.js': './src/http/dispatcher/no-dispatcher.js',
+    './src/http/dispatcher/http2-sessions.js': './src/http/dispatcher/no-dispatcher.js',
     './src/http/system-errors/diagnosis.js': './src/http/system-errors/no-diagnosis.js',
   },
 };

@@ -17,13 +17,13 @@ export class Nginx {
   readonly #folder = temporaryDirectory();
   #child: ChildProcess | undefined;
 
-  /** Starts nginx, and replaces the HTTP port in `gateway` with nginx's port. */
-  async start(gateway: { httpPort: number }): Promise<void> {
+  /** Starts nginx, and replaces the HTTP port in `gateway` with nginx's port. `directives` join its `server`. */
+  async start(gateway: { httpPort: number }, directives = ''): Promise<void> {
     const port = await freePort();
     const [server = '', belowPath] = everyCodeOf('docs/reference/proxy.md', 'nginx');
     const local = server
       .replace(':8080', `:${gateway.httpPort}`)
-      .replace('listen 8000;', () => `listen 127.0.0.1:${port};\n${belowPath}`);
+      .replace('listen 8000;', () => `listen 127.0.0.1:${port};\n${directives}\n${belowPath}`);
     await this.serve(port, local);
     gateway.httpPort = port;
   }

@@ -31,6 +31,7 @@ import {
 } from './model/checks.ts';
 import { checkTimeout, type Duration, millisecondsOf } from './model/duration.ts';
 import { KvError } from './model/errors.ts';
+import { perRequest } from './runtime/per-request.ts';
 
 /** `session` needs a revision, which only a call has. */
 const CLIENT_CONSISTENCIES: readonly unknown[] = ['linearizable', 'lease', 'eventual'];
@@ -119,16 +120,22 @@ function checkHeaders(headers: unknown, name: string): void {
   }
 }
 
-export class Connection {
+/** The calls and watches in progress. In workerd, requests do not share them. */
+interface Traffic {
   readonly pipeline: Pipeline;
+  readonly subscribers: WeakMap<Credentials, Subscriber>;
+  /** Created on first use, because accessing the WebSocket class makes Node.js load a whole HTTP client. */
+  sockets?: SocketPool;
+}
+
+export class Connection {
   readonly locks = new ClientLocks();
   /** The credentials from the options. */
   readonly credentials: Credentials;
   readonly #leases = new Map<Lease, Borrower | undefined>();
   readonly #closing = new AbortController();
   readonly #socketClass: WebSocketClass | undefined;
-  readonly #subscribers = new WeakMap<Credentials, Subscriber>();
-  #socketPool: SocketPool | undefined;
+  readonly #traffic: () => Traffic;
 
   /** The options have passed `CONNECTION_RULES`. */
   constructor(endpoints: readonly string[], options: ConnectionOptions) {
@@ -137,7 +144,7 @@ export class Connection {
     const token = user === undefined ? options.token : userToken(user);
     this.credentials = Credentials.of(token);
     const byFetch = fetchWire(tracing.wrapFetch(options.fetch ?? fetch.bind(globalThis)));
-    const transport = new Transport(endpoints, {
+    const settings = {
       timeoutMs: millisecondsOf(timeout),
       unknownOutcomeMs: millisecondsOf(options.unknownOutcomeTimeout ?? 0),
       consistency: options.consistency,
@@ -146,25 +153,29 @@ export class Connection {
       headers,
       wire: options.fetch ? byFetch : preferDispatcher(byFetch, tracing, headers),
       tracing,
-    });
-    this.pipeline = new Pipeline(transport, this.locks);
+    };
+    this.#traffic = perRequest<Traffic>(
+      () => ({
+        pipeline: new Pipeline(new Transport(endpoints, settings), this.locks),
+        subscribers: new WeakMap(),
+      }),
+      ({ pipeline }) => pipeline.isIdle,
+    );
     this.#socketClass = options.WebSocket;
+  }
+
+  get pipeline(): Pipeline {
+    return this.#traffic().pipeline;
   }
 
   /** Returns the subscriber for the watches of the current caller. */
   subscriber(credentials: Credentials): Subscriber {
+    const traffic = this.#traffic();
+    traffic.sockets ??= new SocketPool(traffic.pipeline.transport, this.#socketClass ?? WebSocket);
     const caller = credentials.ofCaller();
-    const subscriber = this.#subscribers.get(caller) ?? new Subscriber(this.#sockets, caller);
-    this.#subscribers.set(caller, subscriber);
+    const subscriber = traffic.subscribers.get(caller) ?? new Subscriber(traffic.sockets, caller);
+    traffic.subscribers.set(caller, subscriber);
     return subscriber;
-  }
-
-  /** Created on first use, because accessing the WebSocket class makes Node.js load a whole HTTP client. */
-  get #sockets(): SocketPool {
-    return (this.#socketPool ??= new SocketPool(
-      this.pipeline.transport,
-      this.#socketClass ?? WebSocket,
-    ));
   }
 
   /** Aborts when the connection closes, which ends its watches. */
@@ -197,14 +208,14 @@ export class Connection {
 
   /** Returns what transactions, elections, scheduled jobs and queues need of the client `kv`. */
   hostOf(kv: HostClient, context: CallContext, borrower: Borrower | undefined): Host {
-    const { order, transport } = this.pipeline;
+    const { transport } = this.pipeline;
     return {
       kv,
       context,
       closing: [this.closing].concat(borrower?.closing.signal ?? []),
       timeoutMs: transport.timeoutMs,
       tracing: transport.tracing,
-      track: (call) => order.track(call()),
+      track: (call) => this.pipeline.order.track(call()),
     };
   }
 

@@ -112,8 +112,8 @@ export class KvClient implements AsyncDisposable {
     checkOptions(options, CLIENT_RULES);
     this.#connection =
       endpoints instanceof Connection ? endpoints : new Connection([endpoints].flat(), options);
-    const { pipeline, credentials } = this.#connection;
-    this.#context = new CallContext(pipeline, options.namespace ?? 'default', credentials);
+    const { credentials } = this.#connection;
+    this.#context = new CallContext(this.#connection, options.namespace ?? 'default', credentials);
     this.#chosenNamespace = options.namespace;
   }
 

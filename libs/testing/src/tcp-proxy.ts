@@ -81,6 +81,12 @@ export class TcpProxy {
     this.#applyAll();
   }
 
+  /** Holds the data of the connections that are in use now, as a NAT that has forgotten them. New ones work. */
+  forgetConnections(): void {
+    const greetings = new Set([...this.#connections].map(({ greeting }) => greeting));
+    this.blackHole('both', (greeting) => greetings.has(greeting));
+  }
+
   /** Delays all data from now on by `ms`. The order is kept. */
   delay(ms: number): void {
     this.#delayMs = ms;

@@ -32,22 +32,36 @@ const NOT_AWAITED_BY_CLOSE: ReadonlySet<OperationName> = new Set([
   'LeaseKeepAlive',
 ]);
 
-export class CallContext {
+interface PipelineOwner {
   readonly pipeline: Pipeline;
+}
+
+export class CallContext {
   readonly namespace: string;
   readonly credentials: Credentials;
+  readonly #connection: PipelineOwner;
   readonly #isTraced: boolean;
 
-  constructor(pipeline: Pipeline, namespace: string, credentials: Credentials, isTraced = true) {
-    this.pipeline = pipeline;
+  constructor(
+    connection: PipelineOwner,
+    namespace: string,
+    credentials: Credentials,
+    isTraced = true,
+  ) {
+    this.#connection = connection;
     this.namespace = namespace;
     this.credentials = credentials;
     this.#isTraced = isTraced;
   }
 
+  /** Do not keep it beyond a call: in workerd, each request has its own. */
+  get pipeline(): Pipeline {
+    return this.#connection.pipeline;
+  }
+
   withCredentials(credentials: Credentials): CallContext {
     if (credentials === this.credentials) return this;
-    return new CallContext(this.pipeline, this.namespace, credentials, this.#isTraced);
+    return new CallContext(this.#connection, this.namespace, credentials, this.#isTraced);
   }
 
   /**
@@ -60,7 +74,7 @@ export class CallContext {
 
   /** For background work, which would add spans to one trace for as long as it runs. */
   withoutSpans(): CallContext {
-    return new CallContext(this.pipeline, this.namespace, this.credentials, false);
+    return new CallContext(this.#connection, this.namespace, this.credentials, false);
   }
 
   /** Calls any API operation by name. */

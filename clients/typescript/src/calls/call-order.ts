@@ -94,6 +94,12 @@ export class CallOrder {
     this.#transport = transport;
   }
 
+  get isIdle(): boolean {
+    for (const { keys, ranges } of this.#pendingByNamespace.values())
+      if (keys.size + ranges.size > 0) return false;
+    return this.#multiStepCalls.isEmpty;
+  }
+
   /**
    * Runs `job` once the earlier conflicting calls have finished. `job` may call `leave` to let
    * later calls start early. An abort rejects at once, but later calls still wait for `job`, whose

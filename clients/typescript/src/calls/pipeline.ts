@@ -39,6 +39,10 @@ export class Pipeline {
     this.gets = new Batches(transport, GET_BATCH_KIND, this.#slots);
   }
 
+  get isIdle(): boolean {
+    return this.order.isIdle && this.unorderedCalls.isEmpty;
+  }
+
   /** Returns the reader of large values for the current caller. */
   largeValues(credentials: Credentials): LargeValues {
     return new LargeValues(this.transport, this.#slots, credentials.ofCaller());

@@ -4,6 +4,7 @@
  * also compiled for browsers.
  */
 import { KvError } from '../model/errors.ts';
+import { nodeModule } from '../runtime/platform.ts';
 import { randomId } from '../runtime/random-id.ts';
 
 interface FileHandle {
@@ -25,10 +26,6 @@ interface Modules {
   readonly crypto: {
     createHash(name: 'sha256'): { update(text: string): { digest(encoding: 'hex'): string } };
   };
-}
-
-interface Engine {
-  readonly process?: { readonly getBuiltinModule?: (name: string) => unknown };
 }
 
 const GIT_IGNORE = '# Written by kvstore: this folder holds data or secrets.\n*\n';
@@ -93,7 +90,7 @@ export class PrivateFile {
 }
 
 function builtin<Name extends keyof Modules>(name: Name): Modules[Name] {
-  const module = (globalThis as Engine).process?.getBuiltinModule?.(`node:${name}`);
+  const module = nodeModule(name);
   if (module !== undefined) return module as Modules[Name];
   throw new KvError(
     'UNIMPLEMENTED',

@@ -10,6 +10,7 @@ import { KvError } from '../model/errors.ts';
 import { nowMs } from '../runtime/clock.ts';
 import { errorFromAnswer, hasCode, isFailure, networkError } from './attempt-errors.ts';
 import { Deadline, msUntil, withinTime } from './deadline.ts';
+import { dropSilentSessions, monitorSessions } from './dispatcher/http2-sessions.ts';
 import type { Endpoint, Endpoints } from './endpoints.ts';
 import { type ExpectedStore, STORE_ID_HEADER } from './expected-store.ts';
 import type { Answer } from './fetch.ts';
@@ -42,6 +43,7 @@ export class Attempts {
     this.#endpoints = endpoints;
     this.#expectedStore = expectedStore;
     this.#wire = wire;
+    for (const { url } of endpoints.all) monitorSessions(url);
   }
 
   /** Returns a promise only if the store ids have to be asked for first. */
@@ -106,6 +108,7 @@ export class Attempts {
       }
       this.#endpoints.recordFailure(endpoint);
       if (deadline.isOver) this.#endpoints.recordTimeout(endpoint);
+      dropSilentSessions(endpoint.url, deadline.isOver ? 'timeout' : 'abort');
       throw networkError(thrown, endpoint, isWrite, deadline.isOver);
     } finally {
       endpoint.inFlight--;

@@ -10,7 +10,7 @@ import type { WatchOptions } from './watch/watch-options.ts';
 import { Watch } from './watch/watch.ts';
 import { selectorOf, type WatchedKeys } from './watch/watched-keys.ts';
 
-/** What watches need of their connection. Its identity is the scope of shared views. */
+/** What watches need of their connection. */
 export interface WatchConnection {
   readonly closing: AbortSignal;
   subscriber(credentials: Credentials): Subscriber;
@@ -60,7 +60,7 @@ export function openView<Value>(
 export function viewScopeOf(connection: WatchConnection, context: CallContext): ViewScope {
   const { pipeline, namespace, credentials } = context;
   return {
-    connection,
+    connection: pipeline,
     namespace,
     login: { credentials, timeoutMs: pipeline.transport.timeoutMs },
     sharedWatch: (keys, options) => openWatch(connection, context, keys, options),

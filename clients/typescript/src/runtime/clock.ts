@@ -2,24 +2,20 @@
  * The timers and the clock that the client uses. They stay real when a test fakes the global ones: the store runs in real time,
  * so a faked timer would never send a batch or renew a lease, and an advanced clock would time out calls in progress.
  */
+import { IS_EDGE_RUNTIME, nodeModule } from './platform.ts';
 
 type Timers = Pick<typeof globalThis, 'setTimeout' | 'clearTimeout'> & {
   readonly setImmediate?: (run: () => void) => unknown;
 };
 
-interface Engine {
-  readonly process?: { readonly getBuiltinModule?: (name: string) => unknown };
-}
-
 /** In Node.js, use the built-in modules, because the globals may have been faked before this module loads. */
-const builtin = (name: string) => (globalThis as Engine).process?.getBuiltinModule?.(name);
-const timers = (builtin('node:timers') ?? globalThis) as Timers;
-const { performance } = (builtin('node:perf_hooks') ?? globalThis) as typeof globalThis;
+const timers = (nodeModule('timers') ?? globalThis) as Timers;
+const { performance } = (nodeModule('perf_hooks') ?? globalThis) as typeof globalThis;
 
 export const setTimeout: typeof globalThis.setTimeout = timers.setTimeout.bind(globalThis);
 export const clearTimeout: typeof globalThis.clearTimeout = timers.clearTimeout.bind(globalThis);
-/** Undefined in browsers. */
-export const setImmediate = timers.setImmediate;
+/** Undefined in browsers and in the edge runtime. */
+export const setImmediate = IS_EDGE_RUNTIME ? undefined : timers.setImmediate;
 /** Monotonic, in milliseconds. */
 export const nowMs: () => number = performance.now.bind(performance);
 

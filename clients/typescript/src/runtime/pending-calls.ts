@@ -4,6 +4,10 @@ import { clearTimeout, setTimeout } from './clock.ts';
 export class PendingCalls {
   readonly #calls = new Set<Promise<unknown>>();
 
+  get isEmpty(): boolean {
+    return this.#calls.size === 0;
+  }
+
   /** The caller must use the returned promise, so that an unhandled rejection is still reported. */
   track<Result>(call: Promise<Result>): Promise<Result> {
     this.#calls.add(call);

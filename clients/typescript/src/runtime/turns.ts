@@ -2,27 +2,20 @@
  * Collects the items of one event loop turn, and flushes them at the end of the turn, or earlier if
  * there are enough.
  */
+import { isPage } from './async-context.ts';
 import { setImmediate, setTimeout } from './clock.ts';
 
-export const scheduleAfterTurn: (run: () => void) => void = createScheduler(globalThis);
+/** Runs a function after the current turn. */
+export const scheduleAfterTurn: (run: () => void) => void = createScheduler();
 
-interface Engine {
-  readonly MessageChannel?: typeof MessageChannel;
-}
-
-/**
- * Picks the best available way to run a function after the current turn: `setImmediate`, else a
- * `MessageChannel`, else a timer. The imported `setImmediate` is undefined in browsers.
- */
-function createScheduler(globals: Engine) {
+function createScheduler() {
   const immediate = setImmediate;
   if (immediate !== undefined) return (run: () => void) => void immediate(run);
-  // Read `MessageChannel` only when it is needed, because reading it makes Node.js load its worker
-  // threads module.
-  const { MessageChannel: Channel } = globals;
-  if (Channel === undefined) return (run: () => void) => void setTimeout(run);
+  // On a server, a channel would throw (the edge runtime), or serve only one request (workerd).
+  if (!isPage() || !('MessageChannel' in globalThis))
+    return (run: () => void) => void setTimeout(run);
   // Use a channel, because browsers delay nested timers by 4 ms.
-  const { port1, port2 } = new Channel();
+  const { port1, port2 } = new MessageChannel();
   const waiting: (() => void)[] = [];
   port1.addEventListener('message', () => waiting.shift()?.());
   port1.start();

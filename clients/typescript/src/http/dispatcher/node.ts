@@ -2,6 +2,7 @@
  * The parts of Node.js that the dispatcher's wire uses. They are reached without `import`, and typed
  * here, because the package is also compiled for browsers and has no dependencies.
  */
+import { nodeModule } from '../../runtime/platform.ts';
 
 export interface Bytes extends Uint8Array {
   toString(encoding?: 'utf8' | 'latin1'): string;
@@ -43,9 +44,6 @@ interface Modules {
 }
 
 interface Engine {
-  readonly process?: {
-    readonly getBuiltinModule?: (name: string) => unknown;
-  };
   readonly [DISPATCHER_KEY]?: Dispatcher;
 }
 
@@ -55,7 +53,7 @@ const DISPATCHER_KEY = Symbol.for('undici.globalDispatcher.1');
 const engine = globalThis as Engine;
 
 export function builtin<Name extends keyof Modules>(name: Name): Modules[Name] {
-  return engine.process?.getBuiltinModule?.(name) as Modules[Name];
+  return nodeModule(name) as Modules[Name];
 }
 
 export function globalDispatcher(): Dispatcher | undefined {
@@ -71,7 +69,7 @@ export function globalDispatcher(): Dispatcher | undefined {
  */
 export function isFetchOfNode(fetch: typeof globalThis.fetch): boolean {
   return (
-    engine.process?.getBuiltinModule !== undefined &&
+    nodeModule('buffer') !== undefined &&
     Object.getPrototypeOf(fetch) === Function.prototype &&
     Function.prototype.toString.call(fetch).includes('internal/deps/undici')
   );

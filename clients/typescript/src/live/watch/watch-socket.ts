@@ -3,6 +3,7 @@
  * last user has left. It never reconnects: if it is lost, its users read their tokens again, and
  * each asks the pool for a new socket.
  */
+import { dropSilentSessions } from '../../http/dispatcher/http2-sessions.ts';
 import type { Endpoint } from '../../http/endpoints.ts';
 import { credentialsSubprotocol } from '../../http/token.ts';
 import type { Transport } from '../../http/transport.ts';
@@ -156,7 +157,10 @@ export class WatchSocket {
 
   #resetIdleTimer(): void {
     clearTimeout(this.#idleTimer);
-    this.#idleTimer = setTimeout(() => this.#onDisconnected(LONG_PAUSE_MS_MIN), IDLE_TIMEOUT_MS);
+    this.#idleTimer = setTimeout(() => {
+      this.#onDisconnected(LONG_PAUSE_MS_MIN);
+      dropSilentSessions(this.#options.endpoint.url, 'timeout');
+    }, IDLE_TIMEOUT_MS);
     unref(this.#idleTimer);
   }
 
