@@ -11,7 +11,7 @@ export interface Content {
   readonly keys: number;
   /** Limits the items of a batch where a full one takes minutes. */
   readonly batchItems?: number;
-  /** Only the first keys get the lease, where all would exceed the work limit. */
+  /** Only the first keys get the lease, where all would exceed its limits. */
   readonly leasedKeys?: number;
   readonly isLeftOutOfCi?: true;
   readonly isJson: boolean;
@@ -76,7 +76,7 @@ export const CONTENTS = {
   /** Requests that walk a range pay for each key. */
   'many small keys': {
     keys: amount(2_000, 100_000),
-    leasedKeys: 10_000,
+    leasedKeys: 1_000,
     isLeftOutOfCi: true,
     isJson: false,
     key: numbered,

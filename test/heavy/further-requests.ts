@@ -6,7 +6,14 @@
 import type { OperationName } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
 import { PREFIX, times } from './contents.ts';
-import { entriesOf, entryOf, type Material, SCHEMA, type Worst } from './worst-requests.ts';
+import {
+  entriesOf,
+  entryOf,
+  type Material,
+  SCHEMA,
+  SERIES_START_MS,
+  type Worst,
+} from './worst-requests.ts';
 
 const prefix = PREFIX;
 const OPERATIONS = Limits.transactionOperationsMax;
@@ -105,16 +112,30 @@ export const FURTHER: Readonly<
     'atomic',
     () => ({
       name: 'shared',
-      samples: times(Limits.seriesSamplesMax, (n) => ({ time_ms: 1, value: n, keep_others: true })),
+      samples: times(Limits.seriesSamplesMax, (n) => ({
+        time_ms: SERIES_START_MS + n,
+        value: n,
+        keep_others: true,
+      })),
     }),
   ],
-  SeriesDelete: ['atomic', ({ version }) => ({ name: 'series', from: '1', to: `${version + 2}` })],
+  SeriesDelete: [
+    'atomic',
+    ({ version }) => ({ name: 'series', from: `${SERIES_START_MS + version}` }),
+  ],
   'List: a count': ['read', () => ({ prefix, count_only: true })],
   Namespaces: ['read', () => ({})],
   SchemaSet: ['read', () => ({ prefix, schema: SCHEMA, if_version: 1 })],
   // Jobs run in this order.
-  IndexAdd: ['job', () => ({ name: 'late', prefix, fields: ['tag:t0'] })],
-  IndexRemove: ['job', () => ({ name: 'late' })],
+  IndexRemove: ['job', () => ({ name: 'tags-7' })],
+  IndexAdd: [
+    'job',
+    ({ content }) => ({
+      name: 'tags-7',
+      prefix,
+      fields: [content.isJson ? 'each:/tags' : 'tag:t0'],
+    }),
+  ],
   QuotaSet: ['job', () => ({ namespace: 'default', keys: 2 ** 30 })],
   QuotaDelete: ['job', () => ({ namespace: 'default' })],
   FolderQuotaSet: ['job', () => ({ namespace: 'default', prefix, keys: 2 ** 30 })],

@@ -53,13 +53,12 @@ async function runOnce(
 }
 
 async function measure(title: string, content: Content, teardown: Teardown): Promise<Row[]> {
-  const directory = teardown.temporaryDirectory();
   const env = {
     KVSTORE_ETCD_PORT: '0',
     KVSTORE_ETCD_NAMESPACE: 'default',
-    KVSTORE_BACKUP_FOLDER: join(directory, 'backups'),
+    KVSTORE_BACKUP_FOLDER: teardown.temporaryDirectory(),
   };
-  const node = await NodeProcess.start({ dataDir: join(directory, 'node'), env });
+  const node = await NodeProcess.start({ dataDir: teardown.temporaryDirectory(), env });
   teardown.add(() => node.kill());
   const clients = new Clients(node);
   teardown.add(() => clients.close());

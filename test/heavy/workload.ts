@@ -149,7 +149,7 @@ export async function putInBatches(
   for (let start = 0; start < count; start += BATCH_ENTRIES) {
     const entries = times(Math.min(BATCH_ENTRIES, count - start), (n) => entry(start + n));
     const { results } = await clients.require<{ results: Fields[] }>('BatchPut', { entries });
-    const refused = results.find((result) => 'error' in result);
+    const refused = results.find(({ status }) => status !== 'ok');
     if (refused !== undefined) throw new Error(`a put was refused: ${JSON.stringify(refused)}`);
   }
 }

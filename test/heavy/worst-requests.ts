@@ -41,6 +41,8 @@ export const SCHEMA = JSON.stringify({
 const BODY_BYTES = 3_600_000;
 const ETCD_BYTES = 1_400_000;
 const ETCD_OPERATIONS = 128;
+/** A full hour, so that the samples fall into no more hours than an append may have. */
+export const SERIES_START_MS = 1_700_002_800_000;
 const prefix = PREFIX;
 const limit = 1_000;
 
@@ -64,7 +66,7 @@ function inlineValue({ content, version }: Material): string {
 /** As many new entries as fit one request. */
 export function entriesOf(material: Material, countMax: number, bytesMax = BODY_BYTES): Fields[] {
   const { content } = material;
-  const entry = { ...entryOf(material, 0), value: inlineValue(material) };
+  const entry = { ...entryOf(material, content.keys), value: inlineValue(material) };
   const count = Math.min(countMax, Math.ceil(bytesMax / JSON.stringify(entry).length) - 1);
   return times(Math.max(1, count), (n) => ({ ...entry, key: content.key(content.keys + n) }));
 }
@@ -109,7 +111,7 @@ export const WORST: Partial<Readonly<Record<OperationName, Worst>>> = {
     ({ version }) => ({
       name: 'series',
       samples: times(Limits.seriesSamplesMax, (n) => ({
-        time_ms: n * 180_000 + version,
+        time_ms: SERIES_START_MS + n * 180_000 + version,
         value: n / 7,
       })),
     }),
