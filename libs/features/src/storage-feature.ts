@@ -8,4 +8,6 @@ export interface StorageFeature {
   status?(replica: Replica): Partial<StorageStatus>;
   /** The feature's work that writes without a client (ADR 53). */
   work?(replica: Replica): readonly OwnWork[];
+  /** The history that the feature's removals in the background have left, and that a compaction would free. */
+  removalHistoryBytes?(replica: Replica): number;
 }

@@ -99,7 +99,7 @@ test('the build of an index pauses on every replica while writes are refused', a
   const replicas = cluster.nodes.map((node) => cluster.member(node).replica);
   const space = { volume: 1, flushBytes: 0, mergeBytes: 0 };
   for (const replica of replicas)
-    replica.space = { beacon: space, admitsSnapshot: async () => true };
+    replica.space = { beacon: space, pausesRemovals: false, admitsSnapshot: async () => true };
   const tags = JSON.stringify({ tags: Array.from({ length: 256 }, (_, n) => `t${n}`) });
   await Promise.all(Array.from({ length: KEYS }, (_, n) => answerTo(put(`doc/${n}`, tags))));
   const rows = () => replicas.map((replica) => replica.table(IndexTable).summaries[0]?.rows);

@@ -7,10 +7,12 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { KvClient } from '@kvstore/client';
 import { eventually, freePort } from '@kvstore/testing';
 import { killLeftovers, NodeProcess } from '../../support/node-process.ts';
 import { newKeyFile } from '../../support/stored/encrypted-data.ts';
+import { Loops } from '../../support/workloads/loops.ts';
 import { FILLED_PREFIX, largeValues } from './fillings.ts';
 import { CASE_MS_MAX, MB, type Shape, SHAPES, SmallStore } from './small-store.ts';
 import { RecordingWriter } from './writers.ts';
@@ -34,23 +36,37 @@ async function write(kv: KvClient, megabytes: number): Promise<void> {
 
 const hex = (length: number): string => randomBytes(length / 2).toString('hex');
 
-onEachShape('the build of an index pauses, and can be removed', async (shape) => {
-  await using store = new SmallStore(shape, shape.isShared ? 160 : 128);
-  await store.start();
-  const expectUndisturbed = await store.startBystander();
-  const { kv } = store;
-  for (let n = 0; n < 600; n++)
-    await kv.put(`doc/${hex(800)}`, { tags: Array.from({ length: 256 }, () => hex(16)) });
-  await store.succeed('index', 'add', 'tags', '--field', 'each:/tags', '--no-wait');
-  const namesBuild = /the build of the index tags.*kvstore index remove tags/;
-  await store.untilWarning(namesBuild);
-  await eventually('a refusal names the build', async () => namesBuild.test(await store.refusal()));
-  await store.succeed('index', 'remove', 'tags', '-n', 'default');
-  await store.compactUntilWritable();
-  await expectUndisturbed();
-  expect(await kv.count('doc/')).toBe(600);
-  await store.cluster.untilEqual();
-});
+onEachShape(
+  'the build of an index pauses, and its removal leaves room for deletes',
+  async (shape) => {
+    await using store = new SmallStore(shape, shape.isShared ? 160 : 128);
+    await store.start();
+    const expectUndisturbed = await store.startBystander();
+    const { kv } = store;
+    for (let n = 0; n < 600; n++)
+      await kv.put(`doc/${hex(800)}`, { tags: Array.from({ length: 256 }, () => hex(16)) });
+    await store.succeed('index', 'add', 'tags', '--field', 'each:/tags', '--no-wait');
+    const namesBuild = /the build of the index tags.*kvstore index remove tags/;
+    await store.untilWarning(namesBuild);
+    await eventually('a refusal names the build', async () =>
+      namesBuild.test(await store.refusal()),
+    );
+    expect(await store.refusal()).toMatch(/Another [\d.]+ MB holds the rows of indexes/);
+    await store.succeed('index', 'remove', 'tags', '-n', 'default');
+    // The files of a running merge may take the room for a moment. A compaction of history takes two minutes.
+  const deleter = new KvClient(store.cluster.http, { timeout: '15s', retryWhenFull: true });
+  const refusedDeletes: unknown[] = [];
+    const deletes = new Loops(1, async () => {
+      await deleter.delete('absent').catch((error: unknown) => refusedDeletes.push(error));
+      await pause(250);
+    });
+    await store.compactUntilWritable().finally(() => deletes.stop());
+    expect(refusedDeletes.at(-1)).toBeUndefined();
+    await expectUndisturbed();
+    expect(await kv.count('doc/')).toBe(600);
+    await store.cluster.untilEqual();
+  },
+);
 
 onEachShape('a trial restore is left out, and the status says so', async (shape) => {
   await using store = new SmallStore(shape, 200);

@@ -72,6 +72,17 @@ export class StorageSpace implements ReplicaSpace {
     return { volume: room.volume, flushBytes, mergeBytes };
   }
 
+  /**
+   * Whether removals in the background must wait for a compaction of history, because they take
+   * space until then. They go on while a compaction would free too little, so they always advance.
+   */
+  get pausesRemovals(): boolean {
+    const { removalRoomBytes, shortDisk } = this.gauge;
+    if (removalRoomBytes > 0 || shortDisk === undefined) return false;
+    const sizes = STORAGE_FEATURES.map((each) => each.removalHistoryBytes?.(this.#opened.replica));
+    return sizes.some((bytes = 0) => bytes >= shortDisk.historyBytesMin);
+  }
+
   /** The work without a client that takes space on this disk, or waits for some. */
   get work(): readonly OwnWork[] {
     const { replica } = this.#opened;

@@ -5,14 +5,26 @@ import type { Replica } from '@kvstore/replica';
 import type { StorageFeature } from '../storage-feature.ts';
 import { type IndexSummary, IndexTable } from './apply/index-table.ts';
 
-export const indexReports: StorageFeature = { observe: observeIndexes, work: builds };
+export const indexReports: StorageFeature = {
+  observe: observeIndexes,
+  work: (replica) => workOf(replica.table(IndexTable)),
+  removalHistoryBytes: (replica) =>
+    replica.table(IndexTable).dropHistory.bytesAt(replica.status().history?.oldest ?? 0),
+};
 
-function builds(replica: Replica): readonly OwnWork[] {
-  const building = replica.table(IndexTable).summaries.filter(({ phase }) => phase === 'building');
-  return building.map(({ namespace, name }) => ({
-    name: `the build of the index ${name} in the namespace ${namespace}`,
-    remedy: `\`kvstore index remove ${name} -n ${namespace}\` cancels it.`,
-  }));
+const DROP: OwnWork = {
+  name: 'the removal of the rows of an index',
+  remedy: 'It leaves room for deletes, and continues after each `kvstore compact`.',
+};
+
+function workOf({ summaries, nextToDrop }: IndexTable): readonly OwnWork[] {
+  const builds = summaries
+    .filter(({ phase }) => phase === 'building')
+    .map(({ namespace, name, rows }) => ({
+      name: `the build of the index ${name} in the namespace ${namespace}`,
+      remedy: `\`kvstore index remove ${name} -n ${namespace}\` cancels it, and removes the rows of the ${rows} keys that it has indexed.`,
+    }));
+  return nextToDrop === undefined ? builds : [...builds, DROP];
 }
 
 function observeIndexes(metrics: MetricRegistry, replica: Replica, labels: Labels): void {

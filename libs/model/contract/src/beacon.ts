@@ -15,7 +15,7 @@
  *   u64  wallMs
  *   u64  needs, or 0 if unset
  *   u32  volume, u64 flushBytes and u64 mergeBytes, only with `space`
- *   u8   1, only if the disk is full
+ *   u8   flags, only if one is set: 1 for `cannotFlush`, 2 for `pausesRemovals`
  */
 import {
   ByteReader,
@@ -35,6 +35,7 @@ import {
 export const STORAGE_SILENT_MS = 6_500;
 
 const SPACE_BYTES = 4 + 8 + 8;
+const Flag = { cannotFlush: 1, pausesRemovals: 2, all: 3 } as const;
 
 export interface Beacon {
   /**
@@ -58,6 +59,8 @@ export interface Beacon {
   readonly needs?: LogIndex | undefined;
   /** Whether it cannot store more entries, as for lack of disk space or file descriptors. */
   readonly cannotFlush?: boolean | undefined;
+  /** Whether removals in the background would take the room of deletes. Not set below `PAUSED_REMOVALS_LEVEL`. */
+  readonly pausesRemovals?: boolean | undefined;
   /** Not set below `LEVEL_FLOOR`, where an old process may refuse it. */
   readonly space?: BeaconSpace | undefined;
 }
@@ -81,7 +84,10 @@ export function encodeBeacon(beacon: Beacon): Uint8Array {
     .u64(beacon.needs ?? 0);
   const { space } = beacon;
   if (space !== undefined) writer.u32(space.volume).u64(space.flushBytes).u64(space.mergeBytes);
-  if (beacon.cannotFlush === true) writer.u8(1);
+  const flags =
+    (beacon.cannotFlush === true ? Flag.cannotFlush : 0) |
+    (beacon.pausesRemovals === true ? Flag.pausesRemovals : 0);
+  if (flags !== 0) writer.u8(flags);
   return writer.finish();
 }
 
@@ -99,8 +105,8 @@ export function decodeBeacon(body: Uint8Array): Beacon {
     reader.remaining < SPACE_BYTES
       ? undefined
       : { volume: reader.u32(), flushBytes: reader.u64(), mergeBytes: reader.u64() };
-  const cannotFlush = reader.remaining === 1 && body.at(-1) === 1;
-  if (!cannotFlush) reader.end();
+  const flags = reader.remaining === 1 ? (body.at(-1) as number) : 0;
+  if (flags === 0 || flags > Flag.all) reader.end();
   const nextDue = due === 0 ? undefined : logTimeMs(due);
   const needs = needed === 0 ? undefined : logIndex(needed);
   return {
@@ -112,7 +118,8 @@ export function decodeBeacon(body: Uint8Array): Beacon {
     healthy,
     wallMs,
     needs,
-    ...(cannotFlush && { cannotFlush }),
+    ...((flags & Flag.cannotFlush) !== 0 && { cannotFlush: true }),
+    ...((flags & Flag.pausesRemovals) !== 0 && { pausesRemovals: true }),
     ...(space && { space }),
   };
 }

@@ -171,6 +171,7 @@ export {
   PROPOSE_REPLY,
   RefusalReason,
 } from './propose.ts';
+export { Pause } from '@kvstore/state-machine';
 export { admitsWrite, type DiskRoom, pauseAt, SpaceLevel, WriteClass } from './space.ts';
 export {
   describeShortage,

@@ -48,7 +48,7 @@
  *       reads. Commit 74470262.
  *   35. A transaction compares a value as a number, and reads at most 32 MiB to compare values.
  *       It brings the scan of its ranges, and may pack its values into one upload. A storage
- *       answers queries for the outline of a key.
+ *       answers queries for the outline of a key. Every removal in the background can be paused.
  */
 export const FEATURE_LEVEL = 35;
 
@@ -89,6 +89,7 @@ export const BOUNDED_COMPARES_LEVEL = 35;
 export const RANGE_SCANS_LEVEL = 35;
 export const PACKED_UPLOADS_LEVEL = 35;
 export const OUTLINES_LEVEL = 35;
+export const PAUSED_REMOVALS_LEVEL = 35;
 
 /** The level of the first release, which cannot open data of a higher level. */
 export const FIRST_RELEASE_LEVEL = 1;

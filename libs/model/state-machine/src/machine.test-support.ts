@@ -17,6 +17,7 @@ import type { DeleteCommand } from './commands/delete.ts';
 import type { PutUploadCommand } from './commands/put-upload.ts';
 import type { PutCommand } from './commands/put.ts';
 import { FEATURE_LEVEL } from './feature-level.ts';
+import type { Pause } from './features/pause.ts';
 import { MemoryStore } from './keys/memory-store.test-support.ts';
 import { decodeOutcomes } from './outcomes/outcome-codec.ts';
 import type { BatchOutcome, Outcome } from './outcomes/outcome.ts';
@@ -94,6 +95,11 @@ export class TestMachine {
     const index = logIndex(this.machine.appliedIndex + 1);
     const opening = options.opening ?? false;
     return this.machine.apply({ index, term: term(1), opening, stamp, batches }).outcomes;
+  }
+
+  /** Applies the entry without commands by which a leader pauses background work. */
+  pause(pause: Pause): void {
+    this.entry([{ session: 0, batchNo: pause, doneBelow: 0, commands: [] }]);
   }
 
   /** Raises the feature level, by default to that of this build. */

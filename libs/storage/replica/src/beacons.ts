@@ -143,8 +143,8 @@ export class Beacons {
   #summary(): string {
     const state = this.#options.readState();
     if (state === undefined) return '';
-    const { applied, durable, healthy, needs, cannotFlush } = state;
-    return `${applied} ${durable} ${healthy} ${needs} ${cannotFlush}`;
+    const { applied, durable, healthy, needs, cannotFlush, pausesRemovals } = state;
+    return `${applied} ${durable} ${healthy} ${needs} ${cannotFlush} ${pausesRemovals}`;
   }
 
   get #changeDueMs(): number {

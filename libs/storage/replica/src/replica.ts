@@ -57,7 +57,12 @@ import {
   Subjects,
   type SpaceLevel,
 } from '@kvstore/contract';
-import { LEVEL_FLOOR, type StagedTotals, StateMachine } from '@kvstore/state-machine';
+import {
+  LEVEL_FLOOR,
+  PAUSED_REMOVALS_LEVEL,
+  type StagedTotals,
+  StateMachine,
+} from '@kvstore/state-machine';
 import { type ClassOf, isNodeId, isShortage, type LogIndex, type NodeId, term } from '@kvstore/std';
 import { Accusers } from './accusers.ts';
 import { type Applied, Applier, DivergedError } from './applier.ts';
@@ -923,6 +928,9 @@ export class Replica {
               needs: this.#recovery.neededIndex,
               space:
                 this.#stateMachine.featureLevel >= LEVEL_FLOOR ? this.space?.beacon : undefined,
+              pausesRemovals:
+                this.#stateMachine.featureLevel >= PAUSED_REMOVALS_LEVEL &&
+                this.space?.pausesRemovals,
               cannotFlush: store.cannotFlush,
             },
       // A store that is damaged or being replaced must not be read.

@@ -21,6 +21,7 @@ import {
   isProposableBatch,
   isRegistrationBatch,
   type OutcomeRoute,
+  Pause,
   pauseAt,
   type Propose,
   type ProposeReply,
@@ -80,8 +81,8 @@ export class Proposer {
   #queuedAtMs = 0;
   #lastClockEntryIndex: LogIndex = logIndex(0);
   #lastClockEntryAtMs = 0;
-  /** The level by which the last entry without commands has paused background work. */
-  #pausedAt: SpaceLevel = SpaceLevel.ample;
+  /** What the last entry without commands has paused. */
+  #lastPause: Pause = Pause.none;
   /** Runs `tick` early when a storage's beacon shows that expirations are due. */
   readonly #clockEntryAlarm: Alarm;
   #stopped = false;
@@ -166,7 +167,7 @@ export class Proposer {
     if (commitIndex < this.#lastClockEntryIndex || commitIndex === 0) return;
     const expiry = storages.expiryStatus(clusterClock.now(), this.#lastClockEntryIndex, nowMs);
     // Paused work asks for no entry, so it needs one to resume.
-    const mayResume = this.#sequencer.disks.admissionLevel < this.#pausedAt;
+    const mayResume = this.#neededPause() < this.#lastPause;
     if (expiry === 'idle' && !mayResume) return;
     // 'unheard' means that no storage has sent a beacon recently. The next expiry is then unknown,
     // so clock entries are proposed at a fixed interval.
@@ -218,14 +219,20 @@ export class Proposer {
   /** Proposes an entry without commands. Returns undefined if it was not appended. */
   #proposeEmpty(createHeader: () => EntryHeader): LogIndex | undefined {
     if (!this.#room.hasRoomForEmptyEntry) return undefined;
-    const { raft, disks, storages } = this.#sequencer;
-    const { admissionLevel } = disks;
-    const isPaused = admissionLevel >= SpaceLevel.low && storages.obeysPauses;
-    const level = isPaused ? admissionLevel : SpaceLevel.ample;
-    const proposed = raft.propose(encodeEntryBody(createHeader(), batchesOfPause(pauseAt(level))));
+    const pause = this.#neededPause();
+    const proposed = this.#sequencer.raft.propose(
+      encodeEntryBody(createHeader(), batchesOfPause(pause)),
+    );
     if (proposed.kind !== 'appended') return undefined;
-    this.#pausedAt = level;
+    this.#lastPause = pause;
     return proposed.index;
+  }
+
+  #neededPause(): Pause {
+    const { disks, storages, clock } = this.#sequencer;
+    const { admissionLevel } = disks;
+    if (admissionLevel < SpaceLevel.low || !storages.obeysPauses) return Pause.none;
+    return storages.pauseRemovals(clock.monotonicMs()) ? Pause.deleting : pauseAt(admissionLevel);
   }
 
   #proposeQueued(): void {

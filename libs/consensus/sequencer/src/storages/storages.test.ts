@@ -1,4 +1,4 @@
-import { type Beacon, STORAGE_SILENT_MS } from '@kvstore/contract';
+import { type Beacon, decodeBeacon, encodeBeacon, STORAGE_SILENT_MS } from '@kvstore/contract';
 import { configurationOf } from '@kvstore/raft';
 import { chain, logIndex, logTimeMs, nodeId } from '@kvstore/std';
 import { Members } from '../members/members.ts';
@@ -41,6 +41,16 @@ describe('the state that storages report', () => {
       storages.recordBeacon(nodes[i]!, beacon(1, undefined, { cannotFlush }), 0);
     expect(storages.cannotFlush(0)).toBe(expected);
     expect(storages.cannotFlush(STORAGE_SILENT_MS + 1)).toBe(false);
+  });
+
+  test('removals pause only if no majority has room for them', () => {
+    const storages = new Storages(members);
+    const short = decodeBeacon(encodeBeacon(beacon(1, undefined, { pausesRemovals: true })));
+    for (const node of nodes) storages.recordBeacon(node, beacon(1), 0);
+    storages.recordBeacon(nodes[0]!, short, 0);
+    expect(storages.pauseRemovals(0)).toBe(false);
+    storages.recordBeacon(nodes[1]!, short, 0);
+    expect(storages.pauseRemovals(0)).toBe(true);
   });
 
   test('a clock entry is due when something has expired and the last one is applied', () => {

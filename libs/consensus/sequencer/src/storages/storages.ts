@@ -138,16 +138,24 @@ export class Storages {
     return [...this.#lastBeacons.values()].some(({ beacon }) => beacon.space !== undefined);
   }
 
-  /** Whether every majority includes a storage that cannot flush, or no storage that serves can. */
   cannotFlush(nowMs: number): boolean {
+    return this.#isUnavoidable('cannotFlush', nowMs);
+  }
+
+  pauseRemovals(nowMs: number): boolean {
+    return this.#isUnavoidable('pausesRemovals', nowMs);
+  }
+
+  /** Whether every majority includes a storage that reports this shortage, or all that serve do. */
+  #isUnavoidable(shortage: 'cannotFlush' | 'pausesRemovals', nowMs: number): boolean {
     const serves = (node: NodeId): boolean => this.appliedIndexOf(node, nowMs) !== undefined;
-    const isFull = (node: NodeId): boolean =>
-      this.#lastBeacons.get(node)?.beacon.cannotFlush === true && serves(node);
+    const isShort = (node: NodeId): boolean =>
+      this.#lastBeacons.get(node)?.beacon[shortage] === true && serves(node);
     const { all } = this.#members;
-    if (!all.some(isFull)) return false;
-    const majorityHasSpace =
-      this.#members.reachedByMajority((voter) => Number(!isFull(voter))) === 1;
-    return !majorityHasSpace || all.filter(serves).every(isFull);
+    if (!all.some(isShort)) return false;
+    const majorityHasRoom =
+      this.#members.reachedByMajority((voter) => Number(!isShort(voter))) === 1;
+    return !majorityHasRoom || all.filter(serves).every(isShort);
   }
 
   /**

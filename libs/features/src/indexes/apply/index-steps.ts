@@ -271,7 +271,11 @@ function runDropStep(keyspace: Keyspace, id: number, from: Uint8Array): void {
     keysLeft -= 1;
     if (isLive) liveKeys.push(key);
   }
-  const revision = liveKeys.length > 0 ? keyspace.allocateRevision() : keyspace.revision;
-  for (const key of liveKeys) keyspace.featureTable(IndexTable).rows.remove(rows, key, revision);
-  keyspace.featureTable(IndexTable).recordDropProgress(id, next);
+  const indexes = keyspace.featureTable(IndexTable);
+  if (liveKeys.length > 0) {
+    const revision = keyspace.allocateRevision();
+    for (const key of liveKeys) indexes.rows.remove(rows, key, revision);
+    indexes.dropHistory.recordStep(liveKeys, revision, keyspace.watermark);
+  }
+  indexes.recordDropProgress(id, next);
 }

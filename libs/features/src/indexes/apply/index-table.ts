@@ -35,6 +35,7 @@ import {
   type WorkMeter,
 } from '@kvstore/state-machine';
 import { assert, compareBytes, equalBytes, type Revision, sharesPrefix } from '@kvstore/std';
+import { DropHistory } from './drop-history.ts';
 import { INDEX_KIND, INDEXES_PER_NAMESPACE_MAX } from './index-definition.ts';
 import { IndexRows, needsReverseRow, type KeyRows, rowsNamespace } from './index-rows.ts';
 import { decodeIndexState, encodeIndexState, type Index, type IndexState } from './index-state.ts';
@@ -55,6 +56,7 @@ const NO_INDEXES: readonly Index[] = [];
 export class IndexTable {
   /** Reads and writes the stored rows of all indexes. */
   readonly rows: IndexRows;
+  readonly dropHistory = new DropHistory();
   readonly #store: TrackedStore;
   readonly #workMeter: WorkMeter;
   /** Each list is sorted by name. */

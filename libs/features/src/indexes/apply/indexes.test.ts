@@ -9,6 +9,7 @@ import {
   FEATURE_LEVEL,
   INDEXES_LEVEL,
   type Operation,
+  Pause,
   RejectCode,
   startOver,
 } from '@kvstore/state-machine';
@@ -50,6 +51,23 @@ let machine: TestMachine;
 beforeEach(() => {
   machine = new TestMachine();
   machine.raise();
+});
+
+test('a drop counts the history that it leaves, until that is compacted', () => {
+  machine.run([...users(1_500), UNIQUE]);
+  settle(machine);
+  machine.run([removeIndex('mail')]);
+  const historyBytes = () =>
+    machine.machine.table(IndexTable).dropHistory.bytesAt(machine.machine.retained.oldest);
+  machine.pause(Pause.growing);
+  const stepBytes = historyBytes();
+  expect(stepBytes).toBeGreaterThan(512 * 2 * 'm1000k1000'.length);
+  machine.pause(Pause.growing);
+  machine.pause(Pause.deleting);
+  expect([settle(machine), historyBytes()]).toEqual([0, 2 * stepBytes]);
+  const { revision: last } = machine.machine.retained;
+  machine.run([{ kind: 'compact', ...write, revision: last }], { stamp: 200_000 });
+  expect(historyBytes()).toBe(0);
 });
 
 test('the build of a unique index fails on duplicates, and succeeds once they are gone', () => {

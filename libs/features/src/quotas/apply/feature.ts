@@ -7,7 +7,7 @@
  */
 import { type ApplyFeature, writeFolderUsage } from '@kvstore/state-machine';
 import { countUsage } from './counting.ts';
-import { stepFolderQuotas } from './folders/folder-counting.ts';
+import { mayDropCounters, stepFolderQuotas } from './folders/folder-counting.ts';
 import { folderQuotaKind } from './folders/folder-quota-kind.ts';
 import { FolderQuotaTable } from './folders/folder-quota-table.ts';
 import { refusedByFolderQuotas } from './folders/folder-refusal.ts';
@@ -26,13 +26,14 @@ export const quotas: ApplyFeature = {
         'folder-usage': ({ namespace, prefix, folder }, { writer }) =>
           writeFolderUsage(writer, folders.usageOf(namespace, prefix, folder)),
       },
-      beginEntry(hasCommands) {
+      beginEntry(hasCommands, pause) {
         countUsage(keyspace, table, hasCommands);
-        stepFolderQuotas(keyspace, folders, hasCommands);
+        stepFolderQuotas(keyspace, folders, hasCommands, pause);
       },
       flush: () => table.flush(),
-      hasWork: () =>
-        (table.nextToCount ?? folders.nextToCount) !== undefined || folders.counters.isDropping,
+      hasWork: (pause) =>
+        (table.nextToCount ?? folders.nextToCount) !== undefined ||
+        mayDropCounters(keyspace, folders, pause),
       isMetered: (namespace) => table.has(namespace),
       refuseGrowth(namespace, growth, chargedBytes) {
         const quota = table.find(namespace);

@@ -283,6 +283,10 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     return this.#state.revision;
   }
 
+  get watermark(): Revision {
+    return this.#state.watermark;
+  }
+
   get logTime(): LogTimeMs {
     return this.#state.logTime;
   }

@@ -6,15 +6,21 @@ const MB = 1024 ** 2;
 const { low, critical } = SpaceLevel;
 
 /** The message about a disk of 200 MB, with 10 MB of log. Sizes are in MB. */
-function messageAt(admission: SpaceLevel, keys: number, history: number, others: number): string {
+function messageAt(
+  admission: SpaceLevel,
+  keys: number,
+  history: number,
+  others: number,
+  rows = 0,
+): string {
   const consensus = { role: 'leader', term: 1, logBytes: 10 * MB, space: { admission } };
   const shortDisk = {
     sizeBytes: 200 * MB,
-    usedBytes: (10 + keys + history + others) * MB,
+    usedBytes: (10 + keys + history + rows + others) * MB,
     freeBytesMin: 65 * MB,
     historyBytesMin: 6 * MB,
   };
-  const segmentBytes = (keys + history) * MB;
+  const segmentBytes = (keys + history + rows) * MB;
   const storage = { bytes: keys * MB, historyBytes: history * MB, segmentBytes, shortDisk };
   const message = fullStoreMessage([{ node: 'node-1', consensus, storage } as NodeStatus]);
   return `${message?.cause} ${message?.remedy}`;
@@ -24,6 +30,11 @@ test.each([low, critical])('names other files that leave no room, and no command
   const message = messageAt(level, 20, 0, 160);
   expect(message).toMatch(/Other files take about 160 MB of the 200 MB disk.*remove other files/);
   expect(message).not.toMatch(/kvstore |until history/);
+});
+
+test('counts the rows of indexes, which are neither keys nor history', () => {
+  expect(messageAt(low, 3, 1, 0, 90)).toContain('Another 90 MB holds the rows of indexes');
+  expect(messageAt(low, 90, 1, 0, 3)).not.toContain('rows of indexes');
 });
 
 test('offers both ways if either frees enough', () => {

@@ -60,7 +60,6 @@ function refusedAt(admission: SpaceLevel, nodes: readonly NodeStatus[]): string 
 
 /** Says what takes the space, and lists only the steps that can free enough of it. */
 export function wayOut(nodes: readonly NodeStatus[]): string {
-  const { bytes = 0, historyBytes } = newestStorageOf(nodes) ?? {};
   const { archiveBytes = 0 } = leaderOf(nodes) ?? {};
   const others = nodes.flatMap((node) => otherFilesOf(node, nodes) ?? []);
   const shown = others.toSorted((a, b) => b.bytes - a.bytes)[0];
@@ -71,8 +70,7 @@ export function wayOut(nodes: readonly NodeStatus[]): string {
     (!shown.leavesRoom || shown.bytes >= OTHER_FILES_SHARE * shown.diskBytes);
   const outside = namesOthers ? 'remove other files, or enlarge the disk' : 'enlarge the disk';
   return [
-    historyBytes !== undefined &&
-      `Keys take ${sizeText(bytes)}, and history about ${sizeText(historyBytes)}.`,
+    ...describeData(nodes),
     archiveBytes > 0 &&
       `The archived log in NATS takes ${sizeText(archiveBytes)}, and shrinks by itself.`,
     namesOthers &&
@@ -84,6 +82,18 @@ export function wayOut(nodes: readonly NodeStatus[]): string {
   ]
     .filter((sentence) => sentence !== false)
     .join(' ');
+}
+
+function describeData(nodes: readonly NodeStatus[]): readonly string[] {
+  const { bytes = 0, historyBytes, segmentBytes = 0, shortDisk } = newestStorageOf(nodes) ?? {};
+  if (historyBytes === undefined) return [];
+  const counted = `Keys take ${sizeText(bytes)}, and history about ${sizeText(historyBytes)}.`;
+  const restBytes = segmentBytes - bytes - historyBytes;
+  if (restBytes <= (shortDisk?.historyBytesMin ?? 0)) return [counted];
+  return [
+    counted,
+    `Another ${sizeText(restBytes)} holds the rows of indexes, the metadata of keys, and recent deletes.`,
+  ];
 }
 
 /** One warning for each work that waits, or was left out, for lack of disk space, or is always shown. */

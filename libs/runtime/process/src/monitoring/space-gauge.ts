@@ -9,6 +9,7 @@ import { directoryBytes, Volume } from './measure-disk.ts';
 import {
   type DiskUsage,
   NO_NEEDS,
+  removalRoomBytes,
   roomBytes,
   shortDiskOf,
   spaceLevel,
@@ -39,6 +40,7 @@ export class SpaceGauge {
   /** The last measurement, within any limit. Undefined if the disk has not reported a size. */
   disk: DiskUsage | undefined;
   roomBytes = Infinity;
+  removalRoomBytes = Infinity;
   /** What the store's own work may take. Undefined if the disk has not reported a size. */
   room: DiskRoom | undefined;
   readonly #options: SpaceGaugeOptions;
@@ -109,6 +111,7 @@ export class SpaceGauge {
     this.disk = disk;
     this.level = spaceLevel(disk, needs, previous);
     this.roomBytes = roomBytes(disk, needs);
+    this.removalRoomBytes = removalRoomBytes(disk, needs);
     this.room = { volume, isLimited, roomBytes: spareBytes(disk, needs) };
     this.#options.onMeasured?.();
   }

@@ -1,5 +1,5 @@
 import { SpaceLevel } from '@kvstore/contract';
-import { NO_NEEDS, spaceLevel, type SpaceNeeds } from './space-policy.ts';
+import { NO_NEEDS, removalRoomBytes, spaceLevel, type SpaceNeeds } from './space-policy.ts';
 
 const MIB = 1024 ** 2;
 const { ample, tight, low, critical } = SpaceLevel;
@@ -20,6 +20,13 @@ test('a filling disk gives up the reserve, then growing writes, then deletes', (
 
 test('deletes stop while the flushes and the largest merge still fit', () => {
   expect(levelsAt([475, 473], NEEDS)).toEqual([low, critical]);
+});
+
+test("the store's own removals have room after growing writes stop, and leave some for deletes", () => {
+  const roomAt = (free: number) =>
+    removalRoomBytes({ sizeBytes: 2_048 * MIB, freeBytes: free * MIB }, NEEDS) / MIB;
+  expect(levelsAt([765, 676, 475], NEEDS)).toEqual([low, low, low]);
+  expect([roomAt(765), roomAt(676)]).toEqual([89, 0]);
 });
 
 test('deletes go on if there is no history that a compaction could drop', () => {

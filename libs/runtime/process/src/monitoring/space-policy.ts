@@ -4,7 +4,8 @@
  * From a full disk upwards, the free space is set aside for:
  *   1. flushes and the largest merge;
  *   2. essential writes, which get a quarter of the margin;
- *   3. deletes, which get the rest of the margin, and more if merges are large.
+ *   3. deletes, which get the rest of the margin;
+ *   4. deletes and the store's own removals, which share a quarter of the largest merge.
  * Growing writes get what is left.
  */
 import { type ShortDisk, SpaceLevel } from '@kvstore/contract';
@@ -39,6 +40,12 @@ const SWING_FRACTION_MAX = 1 / 5;
 export function roomBytes(disk: DiskSpace, { flushBytes, mergeBytes }: SpaceNeeds): number {
   const forDeletes = mergeBytes / 4;
   return disk.freeBytes - flushBytes - mergeBytes - forDeletes - marginBytes(disk);
+}
+
+/** How much the store's own removals may write until only the room for the deletes of clients is left. */
+export function removalRoomBytes(disk: DiskSpace, { flushBytes, mergeBytes }: SpaceNeeds): number {
+  // A flush takes its size from the free space, and adds it to the largest merge.
+  return disk.freeBytes - 2 * flushBytes - mergeBytes - marginBytes(disk);
 }
 
 /** What the store's own work may take, so that growing writes are still admitted afterwards. */

@@ -5,6 +5,8 @@
 import {
   type DefinitionId,
   type Keyspace,
+  Pause,
+  PAUSED_REMOVALS_LEVEL,
   quotaChargeOf,
   readValueLength,
 } from '@kvstore/state-machine';
@@ -43,11 +45,22 @@ export function stepFolderQuotas(
   keyspace: Keyspace,
   table: FolderQuotaTable,
   hasCommands: boolean,
+  pause: Pause,
 ): void {
   const quota = table.nextToCount;
   const keysMax = hasCommands ? KeysPerStepMax.entryWithCommands : KeysPerStepMax.otherwise;
   if (quota !== undefined) countNextKeys(keyspace, table, quota, keysMax);
-  else if (!hasCommands) table.counters.runDropStep();
+  else if (!hasCommands && mayDropCounters(keyspace, table, pause)) table.counters.runDropStep();
+}
+
+/** Whether counters of a deleted quota are left, and the leader lets them be removed. */
+export function mayDropCounters(
+  keyspace: Keyspace,
+  table: FolderQuotaTable,
+  pause: Pause,
+): boolean {
+  const isPaused = pause === Pause.deleting && keyspace.featureLevel >= PAUSED_REMOVALS_LEVEL;
+  return table.counters.isDropping && !isPaused;
 }
 
 function countNextKeys(

@@ -5,6 +5,7 @@ import {
   decodeResult,
   FOLDER_QUOTAS_LEVEL,
   type Operation,
+  Pause,
   RejectCode,
   Space,
   startOver,
@@ -126,7 +127,7 @@ test('chunks count in their folder as they arrive, also under a quota that is se
   expect(usageOf('u/a/')).toEqual({ keys: 1, bytes: 12, uploadBytes: 0 });
 });
 
-test('many folders are counted in steps, and their counters are removed in steps', () => {
+test('many folders are counted in steps, and their counters are removed in steps unless paused', () => {
   const counters = () =>
     machine.store
       .pairs()
@@ -142,6 +143,9 @@ test('many folders are counted in steps, and their counters are removed in steps
   expect(counters()).toHaveLength(1 + 2_499);
   machine.run([folderQuota('u/')]);
   machine.restart();
+  const { length } = counters();
+  machine.pause(Pause.deleting);
+  expect([settle(machine), counters().length]).toEqual([0, length]);
   machine.entry([]);
   expect([settle(machine), counters()]).toEqual([2, []]);
 });
