@@ -8,9 +8,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '@kvstore/testing';
 import { preloaded } from '../../faults/preloaded/preloaded.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
-import { LIMIT, type LimitedStore, startLimited } from './limited-store.ts';
+import { type LimitedStore, startLimited } from './limited-store.ts';
 import { OpenConnection } from './open-connection.ts';
 
+const LIMIT = 256;
 const TRIAL_MS = Number(process.env['CROWD_MINUTES'] ?? 0.2) * 60_000;
 const STEP_MS = 120_000;
 /** Each half of a trial writes at least enough for several flushes and a merge. */
@@ -72,7 +73,7 @@ test.each([
 ] as const)(
   '%s with %i gateway threads: open connections and background work go on, across a restart',
   async (layout, threads) => {
-    const store = await startLimited(layout, directory.path, {
+    const store = await startLimited(layout, directory.path, LIMIT, {
       ...preloaded(directory.path, 'quick-scrubber'),
       KVSTORE_GATEWAY_THREADS: String(threads),
     });

@@ -6,9 +6,6 @@ import { eventually, freePort, needsLinux } from '@kvstore/testing';
 import { ClusterProcess, type Layout, LAYOUTS } from '../../support/cluster-process.ts';
 import { NodeProcess, root } from '../../support/node-process.ts';
 
-export const LIMIT = 256;
-const LAUNCHER = ['prlimit', `--nofile=${LIMIT}`] as const;
-
 export interface LimitedStore {
   /** The URLs of the REST ports, and the addresses of the gRPC ports. */
   readonly rest: readonly string[];
@@ -30,19 +27,29 @@ interface LimitedProcess {
 
 type Env = Readonly<Record<string, string>>;
 
-export function startLimited(layout: Layout | 'single', folder: string, more: Env = {}) {
+interface Start {
+  readonly dataDir: string;
+  readonly env: Env;
+  readonly launcher: readonly [string, string];
+}
+
+export function startLimited(layout: Layout | 'single', folder: string, limit: number, more: Env) {
   needsLinux();
   const backups = join(folder, 'backups');
   mkdirSync(backups);
   const env = { KVSTORE_MEMTABLE_SIZE: '1MB', KVSTORE_BACKUP_FOLDER: backups, ...more };
-  const dataDir = join(folder, 'data');
-  return layout === 'single' ? startNode(dataDir, env) : startCluster(dataDir, env, layout);
+  const start = {
+    dataDir: join(folder, 'data'),
+    env,
+    launcher: ['prlimit', `--nofile=${limit}`],
+  } as const;
+  return layout === 'single' ? startNode(start) : startCluster(start, layout);
 }
 
-async function startNode(dataDir: string, env: Env): Promise<LimitedStore> {
+async function startNode({ dataDir, env, launcher }: Start): Promise<LimitedStore> {
   const options = {
     dataDir,
-    program: [...LAUNCHER, process.execPath, join(root, 'dist/standalone/main.js')],
+    program: [...launcher, process.execPath, join(root, 'dist/standalone/main.js')],
     args: ['--http-port', String(await freePort()), '--grpc-port', String(await freePort())],
     env,
   } as const;
@@ -70,9 +77,8 @@ async function startNode(dataDir: string, env: Env): Promise<LimitedStore> {
   };
 }
 
-async function startCluster(dataDir: string, env: Env, layout: Layout): Promise<LimitedStore> {
-  const args = LAYOUTS[layout];
-  const cluster = await ClusterProcess.start({ dataDir, args, env, launcher: LAUNCHER });
+async function startCluster(start: Start, layout: Layout): Promise<LimitedStore> {
+  const cluster = await ClusterProcess.start({ ...start, args: LAYOUTS[layout] });
   return {
     rest: cluster.http,
     grpc: cluster.grpc,

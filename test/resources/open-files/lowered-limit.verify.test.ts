@@ -4,9 +4,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '@kvstore/testing';
 import { setSoftFileLimit } from '../../faults/inject/resources.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
-import { LIMIT, startLimited } from './limited-store.ts';
+import { startLimited } from './limited-store.ts';
 import { OpenConnection } from './open-connection.ts';
 
+/** Keeps all segments open. Under `NO_DESCRIPTORS`, not even the spare could open one again. */
+const LIMIT = 4_096;
 const SHORTAGE_MS = Number(process.env['SHORTAGE_MINUTES'] ?? 0.1) * 60_000;
 const STEP_MS = 120_000;
 const VALUE_BYTES = 100_000;
@@ -26,7 +28,7 @@ test.each([
 ] as const)(
   '%s survives a shortage %s',
   async (layout, _, writesBefore, env) => {
-    const store = await startLimited(layout, directory.path, env);
+    const store = await startLimited(layout, directory.path, LIMIT, env);
     const connection = new OpenConnection(store.rest[0] as string);
     const values: Buffer[] = [];
     /** Returns the refusal, if there is one. */
