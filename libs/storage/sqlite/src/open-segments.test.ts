@@ -1,9 +1,10 @@
+import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { NodeDisk } from '@kvstore/disk';
 import { Compression, Memtable, SegmentPart, type SegmentSource } from '@kvstore/lsm';
 import { encodeUtf8 } from '@kvstore/std';
-import { positionAt } from '@kvstore/testing';
+import { needsLinux, positionAt } from '@kvstore/testing';
 import { cleanUp, temporaryRoot } from './engine.test-support.ts';
 import { OpenSegments, type OpenSegment } from './open-segments.ts';
 import { SegmentDirectory } from './segment-directory.ts';
@@ -44,6 +45,27 @@ test('segments stay open as long as their memory fits, and the last one in any c
   expect(released).toEqual(['b']);
   open.recordRead(segment('too large', released));
   expect(released).toEqual(['b', 'c', 'd', 'ee']);
+});
+
+test('a closed segment is opened with the spare descriptor, after the limit was lowered', () => {
+  needsLinux();
+  const script = `
+    import { execFileSync } from 'node:child_process';
+    import { closeSync, openSync } from 'node:fs';
+    import { OpenSegments } from './open-segments.ts';
+    import { SegmentHandle } from './segment-handle.ts';
+    const path = { path: '/dev/null', file: 'null' };
+    const open = () => openSync(path.path, 'r');
+    const segments = new OpenSegments(1);
+    const first = new SegmentHandle(path, 1, segments, open, closeSync);
+    first.release();
+    const taken = Array.from({ length: 100 }, open);
+    const second = new SegmentHandle(path, 1, segments, open, closeSync);
+    execFileSync('prlimit', ['--pid', String(process.pid), '--nofile=' + taken[50]]);
+    const reopened = [first, second, first].map((each) => each.ensureOpen());
+    process.exitCode = reopened.every((descriptor) => descriptor < taken[50]) ? 0 : 1;`;
+  const flags = ['--conditions=kvstore-source', '--input-type=module', '--eval', script];
+  expect(() => execFileSync(process.execPath, flags, { cwd: import.meta.dirname })).not.toThrow();
 });
 
 test('segments of both formats are read correctly beyond the limit of open segments', async () => {
