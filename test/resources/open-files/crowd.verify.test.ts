@@ -16,6 +16,7 @@ const TRIAL_MS = Number(process.env['CROWD_MINUTES'] ?? 0.2) * 60_000;
 const STEP_MS = 120_000;
 /** Each half of a trial writes at least enough for several flushes and a merge. */
 const WRITES_MIN = 120;
+const WRITE_PAUSE_MS = 500;
 const VALUE_BYTES = 100_000;
 const KEYS = 100;
 const WATCH = 'GET /api/v1/watch/idle/ HTTP/1.1\r\nhost: localhost\r\n\r\n';
@@ -90,14 +91,14 @@ test.each([
     const isHealthy = async (): Promise<boolean> =>
       (await Promise.all(connections.map((each) => each.isStoreHealthy()))).every(Boolean);
 
-    const workForHalfOfTrial = async (): Promise<void> => {
+    const beganMs = performance.now();
+    const workUntil = async (elapsedMs: number): Promise<void> => {
       const processes = store.processes();
-      const writes = Math.max(WRITES_MIN, TRIAL_MS / 1_000);
-      for (let n = 0; n < writes; n++) {
+      for (let n = 0; n < WRITES_MIN || performance.now() - beganMs < elapsedMs; n++) {
         values.set(n % KEYS, randomBytes(VALUE_BYTES));
         await connectionOf(n).must('PUT', `keys/${n % KEYS}`, values.get(n % KEYS));
         await expectStored(n + 1, n % KEYS);
-        await sleep(TRIAL_MS / 2 / writes);
+        if (n >= WRITES_MIN) await sleep(WRITE_PAUSE_MS);
       }
       for (const { name, storageMetrics: url } of processes) {
         if (url === undefined) continue;
@@ -108,7 +109,7 @@ test.each([
     };
 
     try {
-      await workForHalfOfTrial();
+      await workUntil(TRIAL_MS / 2);
       for (const { name } of store.processes()) {
         const others = () => store.processes().filter((each) => each.name !== name);
         const before = others();
@@ -118,7 +119,7 @@ test.each([
         expect(others()).toEqual(before);
       }
       for (const key of values.keys()) await expectStored(key, key);
-      await workForHalfOfTrial();
+      await workUntil(TRIAL_MS);
       await connectionOf(0).backUp(STEP_MS);
 
       const refusals = store.logs().match(/most of the \d+ file descriptors are in use/g);
