@@ -54,8 +54,8 @@ onEachShape(
     expect(await store.refusal()).toMatch(/Another [\d.]+ MB holds the rows of indexes/);
     await store.succeed('index', 'remove', 'tags', '-n', 'default');
     // The files of a running merge may take the room for a moment. A compaction of history takes two minutes.
-  const deleter = new KvClient(store.cluster.http, { timeout: '15s', retryWhenFull: true });
-  const refusedDeletes: unknown[] = [];
+    const deleter = new KvClient(store.cluster.http, { timeout: '15s', retryWhenFull: true });
+    const refusedDeletes: unknown[] = [];
     const deletes = new Loops(1, async () => {
       await deleter.delete('absent').catch((error: unknown) => refusedDeletes.push(error));
       await pause(250);
