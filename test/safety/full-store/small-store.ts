@@ -24,7 +24,8 @@ export const SHAPES: readonly Shape[] = [
   { title: 'three nodes', nodes: 3, isShared: false },
   { title: 'one volume', nodes: 3, isShared: true },
 ];
-export const CASE_MS_MAX = 15 * 60_000;
+/** The removal of an index takes several compactions, which are two minutes apart. */
+export const CASE_MS_MAX = 24 * 60_000;
 export const MB = 1024 ** 2;
 
 export class SmallStore implements AsyncDisposable {
