@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { median } from '../../bench/measure/statistics.ts';
-import { cell, markdownTable, progress } from '../../bench/report/table.ts';
+import { cell, markdownTable, progress, warn } from '../../bench/report/table.ts';
 import { Teardown } from '../../bench/teardown.ts';
 import { NodeProcess } from '../support/node-process.ts';
 import { Clients } from './clients.ts';
@@ -105,7 +105,13 @@ async function measure(title: string, content: Content, teardown: Teardown): Pro
 const rows: Row[] = [];
 for (const [title, content] of Object.entries(CONTENTS)) {
   const teardown = new Teardown();
-  rows.push(...(await measure(title, content, teardown).finally(() => teardown.run())));
+  try {
+    rows.push(...(await measure(title, content, teardown)));
+  } catch (error) {
+    warn(`${title} could not be measured: ${String(error)}`);
+    process.exitCode = 1;
+  }
+  await teardown.run();
 }
 const misses = ({ usualMs, loadedMs }: Row): boolean => loadedMs > boundOf(usualMs);
 const lines = rows
@@ -120,4 +126,4 @@ const lines = rows
   ]);
 const header = ['request', 'usual ms', 'loaded ms', 'slowest ms', 'answers', 'bound'];
 process.stdout.write(`${markdownTable(header, lines)}\n`);
-process.exitCode = rows.some(misses) ? 1 : 0;
+if (rows.some(misses)) process.exitCode = 1;
