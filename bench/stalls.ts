@@ -7,13 +7,13 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
-import { median } from '../../bench/measure/statistics.ts';
-import { cell, markdownTable, progress, warn } from '../../bench/report/table.ts';
-import { Teardown } from '../../bench/teardown.ts';
-import { NodeProcess } from '../support/node-process.ts';
-import { Clients } from './clients.ts';
-import { type Content, CONTENTS, PREFIX } from './contents.ts';
-import { type Action, Workload } from './workload.ts';
+import { median } from './measure/statistics.ts';
+import { cell, markdownTable, progress, warn } from './report/table.ts';
+import { Teardown } from './teardown.ts';
+import { NodeProcess } from '../test/support/node-process.ts';
+import { Clients } from '../test/heavy/clients.ts';
+import { type Content, CONTENTS, PREFIX } from '../test/heavy/contents.ts';
+import { type Action, Workload } from '../test/heavy/workload.ts';
 
 const USUAL_MS = 1_000;
 /** A first look is extended if it shows more than a quarter of the allowed delay. */
@@ -62,7 +62,7 @@ async function measure(title: string, content: Content, teardown: Teardown): Pro
   teardown.add(() => node.kill());
   const clients = new Clients(node);
   teardown.add(() => clients.close());
-  const bystander = new Worker(join(import.meta.dirname, 'bystander.ts'), {
+  const bystander = new Worker(join(import.meta.dirname, 'load/bystander.ts'), {
     workerData: node.rest,
   });
   teardown.add(async () => void (await bystander.terminate()));
