@@ -43,3 +43,8 @@ export function descriptorBudget(limit = openFilesMax() ?? Infinity): Descriptor
     monitors: Math.ceil(reserved / 6),
   };
 }
+
+/** -1 for a closed socket. Node has no public API for a socket's file descriptor. */
+export function descriptorOf(socket: object): number {
+  return (socket as { _handle?: { fd?: number } | null })._handle?.fd ?? -1;
+}

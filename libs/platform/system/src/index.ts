@@ -1,5 +1,5 @@
 /** system: the calls that only Linux has. Free ports are in `@kvstore/system/ports`. */
-export { descriptorBudget, openFilesMax } from './descriptors.ts';
+export { descriptorBudget, descriptorOf, openFilesMax } from './descriptors.ts';
 export {
   availableCores,
   containerMemoryBytes,

@@ -8,7 +8,7 @@
  */
 import diagnostics from 'node:diagnostics_channel';
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
-import { listProc, openFilesMax } from '@kvstore/system';
+import { descriptorOf, listProc, openFilesMax } from '@kvstore/system';
 import type { MetricRegistry } from './metric-registry.ts';
 
 /** The diagnostics channel that reports each connection accepted by any server in this process. */
@@ -40,7 +40,7 @@ export function monitorOpenFiles({
     });
   });
   const onAccepted = (message: unknown): void => {
-    const descriptor = descriptorOf(message);
+    const descriptor = descriptorOf((message as { readonly socket: object }).socket);
     if (max === undefined || descriptor < max - MARGIN) return;
     // Read the limit again, because it can be raised while the process runs.
     max = limit();
@@ -48,12 +48,6 @@ export function monitorOpenFiles({
   };
   diagnostics.subscribe(ACCEPTED, onAccepted);
   return () => diagnostics.unsubscribe(ACCEPTED, onAccepted);
-}
-
-/** Node has no public API for a socket's file descriptor. */
-function descriptorOf(message: unknown): number {
-  const { socket } = message as { socket?: { _handle?: { fd?: number } | null } };
-  return socket?._handle?.fd ?? -1;
 }
 
 function openFiles(): number | undefined {

@@ -10,7 +10,7 @@ import type { Socket } from 'node:net';
 import { devNull } from 'node:os';
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
 import { lacksDescriptors } from '@kvstore/std';
-import { descriptorBudget, openFilesMax } from '@kvstore/system';
+import { descriptorBudget, descriptorOf, openFilesMax } from '@kvstore/system';
 
 /** The diagnostics channel that reports each connection accepted by any server of this thread. */
 const ACCEPTED = 'net.server.socket';
@@ -34,7 +34,9 @@ export class ConnectionRoom {
 
   /** Closes the socket and returns false if there is no room for it. */
   admit(socket: Socket): boolean {
-    const next = nextDescriptor();
+    // The socket's own number counts too: another thread may have freed a lower one since the
+    // accept. A transfer to a gateway thread takes the next number.
+    const next = Math.max(descriptorOf(socket), nextDescriptor());
     // Read the limit again, because it can be raised or lowered while the process runs.
     if (next >= this.#connectionsBelow || performance.now() - this.#readAtMs >= LIMIT_AGE_MS_MAX) {
       this.#connectionsBelow = descriptorBudget().connectionsBelow;
