@@ -46,7 +46,7 @@ async function runOnce(
   { effect, ways }: Action,
 ): Promise<string> {
   if (effect === 'restore') await clients.send('REST', 'DeleteRange', { prefix: PREFIX });
-  const { code } = await ways[0]!.send();
+  const { code } = await (ways[0] as Action['ways'][number]).send();
   if (effect === 'removal') await workload.fill();
   if (effect === 'job' || effect === 'restore') await workload.untilIdle();
   return code;
