@@ -40,6 +40,16 @@ test('1,000 values of 1 KiB share one upload', async () => {
   writes.mockRestore();
 });
 
+test('values that share an upload are validated one by one', async () => {
+  const schema = JSON.stringify({ properties: { mail: { type: 'string' } } });
+  await kv.call('SchemaSet', { prefix: 'k', schema, compatibility: 'none' });
+  expect(await transact([...many(1_000, 1), nestedPut('k', json(1, 2))])).toMatchObject({
+    code: 'SCHEMA_VIOLATION',
+    detail: expect.stringContaining('/mail'),
+  });
+  expect(await transact(many(1_000, 1))).toMatchObject({ kind: 'nested' });
+});
+
 test('values that the answer omits are not read', async () => {
   await kv.put('a', 'v'.repeat(300_000), { tags: { t: 'u' } });
   const gets = Array.from({ length: 1_000 }, () => ({ type: 'get', key: 'a' }) as const);

@@ -46,6 +46,8 @@ export interface RequestStep {
   readonly allowance?: 'lease renewals' | 'releases' | 'lock checks' | undefined;
   /** True for a transaction that a full store has found to remove as much as it stores. */
   readonly freesWhatItStores?: boolean | undefined;
+  /** True for an upload that holds many small values of a transaction. */
+  readonly isPack?: boolean | undefined;
   /** True for an append that only adds samples to a series, which `kvstore:create` allows. */
   readonly onlyAddsSamples?: boolean | undefined;
   /** True if an open watch reads a revision that it has reached, which its caller may see at any age. */

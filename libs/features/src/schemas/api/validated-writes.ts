@@ -29,6 +29,7 @@ import {
   Definitions,
   type KvCluster,
   LINEARIZABLE,
+  type RequestStep,
   type WriteResult,
 } from '@kvstore/cluster-client';
 import { type Failure, isFailure, Limits } from '@kvstore/contract';
@@ -406,7 +407,7 @@ function senderKeyOf({ namespace, principal }: Sender): string {
 }
 
 /** Includes both branches of a transaction, because only the state machine knows which one runs. */
-function valueWritesOf(request: WriteRequest): readonly ValueWrite[] {
+function valueWritesOf(request: WriteRequest & RequestStep): readonly ValueWrite[] {
   if (request.kind === 'transaction') {
     const operations = [...request.success, ...request.failure];
     return operations.flatMap((each) => {
@@ -422,7 +423,8 @@ function valueWritesOf(request: WriteRequest): readonly ValueWrite[] {
   const { kind } = request;
   // A small value is uploaded only as part of a transaction, and is validated with that
   // transaction. A `bytes` of 0 means that the size is not known in advance.
-  if (kind === 'upload-begin' && request.bytes > 0 && isSmall(request.bytes)) return [];
+  if (kind === 'upload-begin' && (request.isPack || (request.bytes > 0 && isSmall(request.bytes))))
+    return [];
   return kind === 'put' || kind === 'put-upload' || kind === 'upload-begin' ? [request] : [];
 }
 

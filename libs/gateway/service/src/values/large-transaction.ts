@@ -110,6 +110,7 @@ export async function transactWithUploads<Request extends TransactionRequest, Do
       key,
       conditions: [],
       isFollowUp: finishedUploads.length > 0,
+      isPack: group.length > 1,
     };
     const result = await stage(context, target, inOnePart(value), value.length).catch(failureOf);
     if (isFailure(result)) {

@@ -123,7 +123,7 @@ export function shouldDiscardUploads(
 /** Stores the chunks of a value. Throws `FailureException` on a failure after the upload has begun. */
 export async function stage(
   { steps, slots, chunksInFlightMax, timeoutMs }: UploadContext,
-  { namespace, principal, key, conditions, isFollowUp, partOf }: UploadTarget,
+  { namespace, principal, key, conditions, isFollowUp, partOf, isPack }: UploadTarget,
   parts: AsyncIterable<Uint8Array>,
   announcedBytes: number | undefined,
 ): Promise<StagedUpload | Failure> {
@@ -137,7 +137,7 @@ export async function stage(
     bytes: announcedBytes ?? UNKNOWN_SIZE,
   } as const;
   // Only this first command can be rate-limited, so it gets the caller's `RequestStep`.
-  const begun = await steps.stage({ ...beginCommand, isFollowUp, partOf }, timeoutMs);
+  const begun = await steps.stage({ ...beginCommand, isFollowUp, partOf, isPack }, timeoutMs);
   if (isFailure(begun)) return begun;
   const { upload: uploadId } = begun;
   const discard = (): void => {
