@@ -22,6 +22,19 @@ test.each(['silent', 'reset'])(
   },
 );
 
+test('the connections of the health checks cost no attempt after the next drop', async () => {
+  let deadBelow = 0;
+  using server = await RawServer.start(({ connection, socket }) => {
+    if (connection >= deadBelow) socket.write(ANSWER);
+  });
+  const kv = new KvClient(server.url, { retry: false });
+  for (let drop = 0; drop < 4; drop++) {
+    for (let call = 0; call < 5; call++) expect((await kv.get('k'))?.value).toBe('v');
+    deadBelow = server.sockets.length;
+    await kv.get('k', { timeout: '50ms' }).catch(() => undefined);
+  }
+});
+
 test('a gateway that answers other requests gets no health checks after a timeout', async () => {
   using server = await RawServer.start(({ line, socket }) => {
     if (!line.endsWith('/slow')) socket.write(ANSWER);

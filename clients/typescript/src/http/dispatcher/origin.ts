@@ -29,6 +29,8 @@ export class Origin {
   /** The most requests that were in flight at an answer, since the last probe. */
   #callersMax = 0;
   #needsProbe = false;
+  /** The connections that the last health checks and their request may have left idle. */
+  #leftByProbe = 0;
 
   constructor(baseUrl: string, defaultHeaders: WireRequest['headers']) {
     this.#origin = new URL(baseUrl).origin;
@@ -69,9 +71,14 @@ export class Origin {
   }
 
   #probeIdleConnections(dispatcher: Dispatcher): void {
-    const idleMax = Math.min(this.#callersMax, REQUESTS_IN_FLIGHT_MAX) * CONNECTIONS_PER_CALLER;
     this.#needsProbe = false;
+    if (this.#callersMax === 0) return;
+    const idleMax = Math.min(
+      Math.max(this.#callersMax * CONNECTIONS_PER_CALLER, this.#leftByProbe),
+      REQUESTS_IN_FLIGHT_MAX * CONNECTIONS_PER_CALLER,
+    );
     this.#callersMax = 0;
+    this.#leftByProbe = idleMax + 1;
     for (let i = 0; i < idleMax; i++) {
       const deadline = new Deadline(PROBE_MS);
       const stop = (): void => deadline.stop();
