@@ -33,7 +33,7 @@ export const CI_SUITES = [
   'test/interfaces/interfaces-of-nodes',
   'test/clients/client-python',
   'test/clients/api-tools',
-  'test/clients/runtimes',
+  'test/clients/runtimes/runtimes',
   'test/etcd/etcd-differential',
   // Sinks and regions, each while processes are killed.
   'test/data/changes/sinks',
