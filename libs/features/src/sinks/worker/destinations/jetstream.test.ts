@@ -367,6 +367,8 @@ describe('a duplicate counts as delivered only if it is the same message', () =>
 });
 
 test('a server that does not answer is skipped', async () => {
+  // Create the stream first, because NATS may refuse one of two simultaneous creations.
+  await open({ url: server.url });
   await withSilentServer(async (port) => {
     const url = `nats://127.0.0.1:${port},${server.url}`;
     // Opens several connections, because the library tries the servers in a random order.
