@@ -157,9 +157,9 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'libs/storage/lsm/src/lsm-engine.ts',
-        find: 'this.#isMidEntry = false;\n    this.#logBytes += logBytes;',
+        find: 'this.#logBytes += logBytes;',
         replace:
-          'this.#isMidEntry = false;\n    this.#liveSegments.watermark = this.#readOwnerState().watermark;\n    this.#logBytes += logBytes;',
+          'this.#liveSegments.watermark = this.#readOwnerState().watermark;\n    this.#logBytes += logBytes;',
       },
     ],
   },
