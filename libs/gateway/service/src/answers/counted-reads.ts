@@ -62,6 +62,9 @@ function getAgain(
   return memory.readAgain<Found>(bytes, get, ({ entry }) => entryFootprint(entry), timeoutMs);
 }
 
+/** Up to this total, a value that the answer omits is still read for its checksum. */
+const READ_BYTES_MAX = 16 * 1024 ** 2;
+
 export interface ShownRead {
   readonly entry: ShownEntry;
 }
@@ -86,10 +89,10 @@ export class EntryReads {
     return this.#get(request, () => this.#tooLarge);
   }
 
-  /** Omits each value beyond the limit. Once that is reached, no further value is read. */
+  /** Omits each value beyond the limit. From `READ_BYTES_MAX` on, it is not read either. */
   getOrOmit(request: GetRequest & { readonly atRevision: Revision }): Promise<ShownRead | Failure> {
-    const isFull = this.#valueBytes > Limits.answerBytesMax;
-    if (isFull && this.#context.kv.featureLevel >= OUTLINES_LEVEL) return this.#outline(request);
+    const isDone = this.#valueBytes > READ_BYTES_MAX;
+    if (isDone && this.#context.kv.featureLevel >= OUTLINES_LEVEL) return this.#outline(request);
     return this.#get(request, ({ entry }) => this.#reserve(withoutValue(entry)));
   }
 

@@ -12,11 +12,11 @@ export interface ShownEntry extends Omit<KvEntry, 'chunks'> {
   readonly chunks?: { readonly bytes: number };
 }
 
-/** Shows a value that the answer has no room for like a large one: by its size. */
+/** Shows a value that the answer has no room for like a large one: by its size and checksum. */
 export function withoutValue(entry: KvEntry): ShownEntry {
   const { value } = entry;
   if (value.length === 0) return entry;
-  return { ...entry, value: NO_BYTES, chunks: { bytes: value.length } };
+  return { ...entry, value: NO_BYTES, chunks: { bytes: value.length }, checksum: crc32c(value) };
 }
 
 /**
@@ -47,7 +47,7 @@ export function entryOf(namespace: string, key: string, entry: ShownEntry): Draf
   };
 }
 
-/** The record of a large value stores its checksum. Any other value that is omitted has none. */
+/** The record of a large value stores its checksum. An omitted value that was not read has none. */
 export function storedChecksumOf({ value, chunks, checksum }: ShownEntry): string {
   if (chunks === undefined) return checksumOf(value);
   return checksum === undefined ? '' : formatChecksum(checksum);
