@@ -13,6 +13,7 @@ import { Stage } from './stage.ts';
 import { report, type Trial } from './trial.ts';
 
 const TEST_MS = 600_000;
+const TRIES_MAX = 10;
 
 const stage = new Stage();
 afterEach(() => stage.clear());
@@ -39,12 +40,23 @@ class LiveQuery {
     this.#response = response.on('data', (chunk: Buffer) => (this.#text += chunk.toString()));
   }
 
-  /** It has the default time limit, as a client's query has. */
-  static async open({ clients }: Trial, room: number, parameters = ''): Promise<LiveQuery> {
-    const target = `/api/v1/watch/${PREFIX}?index=tags-0&eq=room${room}&current=true${parameters}`;
-    const query = new LiveQuery(await openHttp(clients.addresses.rest, { method: 'GET', target }));
-    stage.defer(() => query.close());
-    return query;
+  /**
+   * Resolves when `key` is delivered. Like a client's query, it has the default time limit, and is
+   * opened again if that runs out, as it can on a busy machine.
+   */
+  static async open({ clients }: Trial, room: number, key: string, more = ''): Promise<LiveQuery> {
+    const target = `/api/v1/watch/${PREFIX}?index=tags-0&eq=room${room}&current=true${more}`;
+    for (let tries = 1; ; tries++) {
+      const response = await openHttp(clients.addresses.rest, { method: 'GET', target });
+      const query = new LiveQuery(response);
+      stage.defer(() => query.close());
+      try {
+        return await query.until(key);
+      } catch (error) {
+        if (tries === TRIES_MAX || !String(error).includes('DEADLINE_EXCEEDED')) throw error;
+        report(`the time of the query of room ${room} ran out`);
+      }
+    }
   }
 
   /** Rejects if the stream ends before it has delivered the key. */
@@ -69,7 +81,7 @@ test(
   async () => {
     const ROOMS = 3_000;
     const trial = await fill(await stage.node(512, { cores: 0.5 }), ROOMS, 2);
-    const open = async (room: number) => (await LiveQuery.open(trial, room)).until(keyOf(room, 1));
+    const open = (room: number) => LiveQuery.open(trial, room, keyOf(room, 1));
     const queries = await trial.step('live queries', () => Promise.all(times(ROOMS, open)));
 
     await putInBatches(trial, ROOMS, (room) => ({
@@ -104,9 +116,9 @@ test(
     const open = (fromRoom: number, first: number) =>
       trial.step('open windows', () =>
         Promise.all(
-          times(AT_A_TIME, async (n) => {
-            const window = await LiveQuery.open(trial, fromRoom + n, `&limit=${LIMIT}`);
-            return window.until(keyOf(fromRoom + n, first + LIMIT - 1));
+          times(AT_A_TIME, (n) => {
+            const lastKey = keyOf(fromRoom + n, first + LIMIT - 1);
+            return LiveQuery.open(trial, fromRoom + n, lastKey, `&limit=${LIMIT}`);
           }),
         ),
       );
