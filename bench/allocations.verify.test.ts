@@ -6,7 +6,7 @@
  * The bounds are about one and a half times what a new process needs. Raise one only for a known reason.
  */
 import { join } from 'node:path';
-import { killLeftovers, NodeProcess } from '../test/support/node-process.ts';
+import { killLeftovers, Member } from '../test/support/member.ts';
 import { temporaryDirectory } from '../test/support/temporary-directory.ts';
 import { grpcCaller, restCaller } from './load/calls.ts';
 import { prefill } from './load/prefill.ts';
@@ -31,7 +31,7 @@ const probes = new Probes(join(directory.path, 'probes'));
 let system: System;
 
 beforeAll(async () => {
-  const node = await NodeProcess.start({ dataDir: directory.path, env: probes.environment() });
+  const node = await Member.start({ dataDir: directory.path, env: probes.environment() });
   system = {
     name: 'kvstore',
     title: 'one node',

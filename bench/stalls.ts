@@ -10,7 +10,7 @@ import { Worker } from 'node:worker_threads';
 import { median } from './measure/statistics.ts';
 import { cell, markdownTable, progress, warn } from './report/table.ts';
 import { Teardown } from './teardown.ts';
-import { NodeProcess } from '../test/support/node-process.ts';
+import { Member } from '../test/support/member.ts';
 import { Clients } from '../test/heavy/clients.ts';
 import { type Content, CONTENTS, PREFIX } from '../test/heavy/contents.ts';
 import { type Action, Workload } from '../test/heavy/workload.ts';
@@ -58,7 +58,7 @@ async function measure(title: string, content: Content, teardown: Teardown): Pro
     KVSTORE_ETCD_NAMESPACE: 'default',
     KVSTORE_BACKUP_FOLDER: teardown.temporaryDirectory(),
   };
-  const node = await NodeProcess.start({ dataDir: teardown.temporaryDirectory(), env });
+  const node = await Member.start({ dataDir: teardown.temporaryDirectory(), env });
   teardown.add(() => node.kill());
   const clients = new Clients(node);
   teardown.add(() => clients.close());

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { operationNames } from '@kvstore/api';
-import { killLeftoverClusters } from '../test/support/cluster-process.ts';
+import { killLeftoverClusters } from '../test/support/cluster.ts';
 import { referencePages } from './reference.ts';
 
 afterAll(killLeftoverClusters);

@@ -14,7 +14,7 @@ import { monitorCertificates, NatsMonitor } from '@kvstore/process';
 import { Authority } from '@kvstore/tls/authority';
 import { observeTls } from '../apps/gateway/src/tls/tls-metrics.ts';
 import { observeFailover } from '../libs/features/src/regions/worker/failover/metrics.ts';
-import { ClusterProcess } from '../test/support/cluster-process.ts';
+import { Cluster } from '../test/support/cluster.ts';
 import {
   optionalFeatures,
   useOptionalFeatures,
@@ -36,7 +36,7 @@ export async function servedMetrics(): Promise<readonly ServedMetric[]> {
   const backups = join(directory.path, 'backups');
   const copies = join(directory.path, 'copies');
   for (const folder of [backups, copies]) mkdirSync(folder);
-  const cluster = await ClusterProcess.start({
+  const cluster = await Cluster.start({
     dataDir: join(directory.path, 'data'),
     env: {
       KVSTORE_BACKUP_FOLDER: backups,
@@ -103,7 +103,7 @@ function metricsOf(registry: MetricRegistry, apps: readonly string[]): readonly 
   }));
 }
 
-async function scrape(cluster: ClusterProcess) {
+async function scrape(cluster: Cluster) {
   const metrics = new Map<string, ServedMetric>();
   const withSeries = new Set<string>();
   for (const { app, name: process } of cluster.file.processes) {

@@ -1,7 +1,7 @@
 /** Users and roles in a cluster whose processes are killed: the same rights everywhere, and never open. */
 import { KvClient, KvError } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess, eachLayout } from '../support/cluster-process.ts';
+import { Cluster, eachLayout } from '../support/cluster.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { Loops } from '../support/workloads/loops.ts';
 
@@ -18,7 +18,7 @@ const codeOf = (work: Promise<unknown>): Promise<string> =>
 test.each(eachLayout({ inCi: 'nodes' }))(
   '%s: rights are the same at every gateway, also after each process was killed',
   async (_layout, flags) => {
-    const cluster = await ClusterProcess.start({
+    const cluster = await Cluster.start({
       dataDir: directory.path,
       args: flags,
     });

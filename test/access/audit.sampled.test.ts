@@ -6,9 +6,9 @@ import { KvClient } from '@kvstore/client';
 import { eventually, longTest } from '@kvstore/testing';
 import { isAlive } from '../../apps/supervisor/src/cli/cluster-command.test-support.ts';
 import { linesIn } from '../../libs/gateway/audit/src/audit.test-support.ts';
-import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
+import { Cluster, EACH_LAYOUT } from '../support/cluster.ts';
 import { CLI_MAIN, kvstore } from '../support/command-line.ts';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { killLeftovers, Member, root } from '../support/member.ts';
 import { hasRsyslog, startRsyslog } from '../support/peers/rsyslog.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { fillDisk, mountTmpfs } from '../support/host/tmpfs.ts';
@@ -57,11 +57,11 @@ async function untilAnchored(kv: KvClient, chains: number, seq: number): Promise
 
 longTest()('files from before a recovery verify after the old data is deleted', async () => {
   configure([{ type: 'file', path: 'logs/audit.log' }]);
-  await (await NodeProcess.start({ dataDir: folder })).stop();
+  await (await Member.start({ dataDir: folder })).stop();
   const { output } = await kvstore('', 'recover', '--data-dir', join(folder, 'data'), '--yes');
   expect(output).toContain('remove `join`');
   rmSync(join(folder, 'data/before-recovery'), { recursive: true });
-  await (await NodeProcess.start({ dataDir: folder })).stop();
+  await (await Member.start({ dataDir: folder })).stop();
   expect(await verify('logs/audit.log', '--offline')).toEqual({
     code: 0,
     output: expect.stringContaining('records are intact'),
@@ -70,7 +70,7 @@ longTest()('files from before a recovery verify after the old data is deleted', 
 
 test('a node anchors its audit file in the store, so that truncation is detected', async () => {
   configure([{ type: 'file', path: 'logs/audit.log' }]);
-  const node = await NodeProcess.start({ dataDir: folder });
+  const node = await Member.start({ dataDir: folder });
   const kv = new KvClient(node.rest, { timeout: '60s' });
   await kv.put('greeting', 'hello');
   await untilAnchored(kv, 1, 3);
@@ -88,7 +88,7 @@ test.each(['SIGHUP', 'SIGUSR1'])(
   async (signal) => {
     const path = join(folder, 'audit.log');
     configure([{ type: 'file', path }]);
-    const node = await NodeProcess.start({ dataDir: folder });
+    const node = await Member.start({ dataDir: folder });
     const untilWritten = () => eventually('the file has records', () => linesIn(path).length > 0);
     await untilWritten();
     renameSync(path, `${path}.1`);
@@ -111,7 +111,7 @@ const hasScript = spawnSync('script', ['--version']).status === 0;
   longTest()('a node stops gracefully when the terminal is closed', async () => {
     const path = join(folder, 'audit.log');
     configure([{ type: 'file', path }]);
-    const terminal = await NodeProcess.start({
+    const terminal = await Member.start({
       dataDir: folder,
       program: ['script', '-qc', 'echo $$ > pid; exec "$NODE" "$MAIN"', '/dev/null'],
       env: { NODE: process.execPath, MAIN: join(root, 'dist/standalone/main.js') },
@@ -126,14 +126,14 @@ const hasScript = spawnSync('script', ['--version']).status === 0;
 longTest()('the file is intact after a kill and a stop, with a key of its own', async () => {
   writeFileSync(join(folder, 'key'), 'a key of sixteen characters\r\n');
   configure([{ type: 'file', path: 'audit.log' }], { key_file: 'key' });
-  const killed = await NodeProcess.start({ dataDir: folder });
+  const killed = await Member.start({ dataDir: folder });
   await untilAnchored(new KvClient(killed.rest), 1, 3);
   await killed.kill();
   const env = { KVSTORE_AUDIT_ANCHOR_INTERVAL: '1h' };
-  const stopped = await NodeProcess.start({ dataDir: folder, env });
+  const stopped = await Member.start({ dataDir: folder, env });
   await new KvClient(stopped.rest).put('last', 'a');
   expect(await stopped.stop()).toBe(0);
-  const node = await NodeProcess.start({
+  const node = await Member.start({
     dataDir: folder,
     env: { KVSTORE_AUDIT_ENABLED: 'false' },
   });
@@ -154,7 +154,7 @@ longTest().each(EACH_LAYOUT)(
   async (_, args) => {
     const logs = join(folder, 'logs');
     const env = { KVSTORE_CONFIG: configure([{ type: 'file', path: join(logs, 'audit.log') }]) };
-    const cluster = await ClusterProcess.start({ dataDir: join(folder, 'data'), args, env });
+    const cluster = await Cluster.start({ dataDir: join(folder, 'data'), args, env });
     ends.push(() => cluster.stop());
     const { gateways } = cluster.file;
     for (const { name, http } of gateways) await new KvClient(http).put(`by-${name}`, 'a');
@@ -184,7 +184,7 @@ longTest()(
     ends.push(mountTmpfs(logs, 'size=1m').unmount);
     await fillDisk(join(logs, 'ballast'));
     configure([{ type: 'file', path: join(logs, 'audit.log'), queue_size: '64KB' }]);
-    const node = await NodeProcess.start({ dataDir: folder });
+    const node = await Member.start({ dataDir: folder });
     const kv = new KvClient(node.rest, { retry: false, timeout: '60s' });
     const key = 'k'.repeat(1_000);
     for (let n = 0; n < 50; n++) {
@@ -220,7 +220,7 @@ longTest()(
         ...(transport === 'tls' && { ca_file: rsyslog.caFile }),
       })),
     );
-    const node = await NodeProcess.start({ dataDir: folder });
+    const node = await Member.start({ dataDir: folder });
     const kv = new KvClient(node.rest, { timeout: '60s' });
     const keys = Array.from({ length: 1_000 }, (_, n) => `${n}/${'я'.repeat(500)}`);
     await kv.call('BatchGet', { keys });

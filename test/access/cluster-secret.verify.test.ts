@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess } from '../support/cluster-process.ts';
+import { Cluster } from '../support/cluster.ts';
 import { NumberedWriters } from '../support/workloads/numbered-writers.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
@@ -11,7 +11,7 @@ const directory = directoryForEachTest();
 const APPS = ['consensus', 'storage', 'gateway'] as const;
 
 /** Sums a counter over all processes, since their start. */
-async function count(cluster: ClusterProcess, metric: string, label = ''): Promise<number> {
+async function count(cluster: Cluster, metric: string, label = ''): Promise<number> {
   const counted = await Promise.all(
     APPS.flatMap((app) =>
       cluster
@@ -23,7 +23,7 @@ async function count(cluster: ClusterProcess, metric: string, label = ''): Promi
 }
 
 test('a new secret takes over from the old one, and no frame is refused meanwhile', async () => {
-  const cluster = await ClusterProcess.start({
+  const cluster = await Cluster.start({
     dataDir: directory.path,
     args: ['--gateways', '2'],
   });

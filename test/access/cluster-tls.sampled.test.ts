@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Authority } from '@kvstore/tls/authority';
 import { eventually, longTest } from '@kvstore/testing';
-import { ClusterProcess } from '../support/cluster-process.ts';
+import { Cluster } from '../support/cluster.ts';
 import { serviceEnvironment, ServiceProcess } from '../support/service-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
@@ -16,19 +16,19 @@ const DAY_MS = 86_400_000;
 const folder = directoryForEachTest();
 
 /** Runs the `curl` command that the cluster suggests at startup, which puts a greeting. */
-async function tryAsPrinted(cluster: ClusterProcess): Promise<void> {
+async function tryAsPrinted(cluster: Cluster): Promise<void> {
   const [, command = ''] = /try +(curl .*)/.exec(cluster.output) ?? [];
   await run('sh', ['-c', command]);
 }
 
-async function read(cluster: ClusterProcess): Promise<string> {
+async function read(cluster: Cluster): Promise<string> {
   const caFile = join(folder.path, 'tls/ca.crt');
   const url = `${cluster.http[0]}/api/v1/keys/greeting`;
   return (await run('curl', ['-sS', '--cacert', caFile, url])).stdout;
 }
 
-async function launch(...args: readonly string[]): Promise<ClusterProcess> {
-  const cluster = ClusterProcess.launch({ dataDir: folder.path, args });
+async function launch(...args: readonly string[]): Promise<Cluster> {
+  const cluster = Cluster.launch({ dataDir: folder.path, args });
   await eventually('it is ready', () => cluster.output.includes('is ready after'), 90_000);
   return cluster;
 }

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
+import { killLeftovers, Member } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const describeInBrowser = browserPath === undefined ? describe.skip : describe;
@@ -74,13 +74,13 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     response.setHeader('content-type', 'text/html').end('<title>Another site</title>');
   });
   let browser: Browser;
-  let node: NodeProcess;
+  let node: Member;
 
   beforeAll(async () => {
     await once(site.listen(0, '127.0.0.1'), 'listening');
     browser = await Browser.start();
     const args = ['--etcd-port', '0', '--etcd-namespace', 'default'];
-    node = await NodeProcess.start({ dataDir: directory.path, args });
+    node = await Member.start({ dataDir: directory.path, args });
     await fetch(node.url('secret'), { method: 'PUT', body: SECRET });
     await fetch(node.url('script'), {
       method: 'PUT',

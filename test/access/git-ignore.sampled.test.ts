@@ -5,9 +5,9 @@ import { dirname, join } from 'node:path';
 import { longTest } from '@kvstore/testing';
 import { NEWEST_LEVEL, releasedNode } from '../releases/fixtures.ts';
 import { backUp } from '../releases/records/backups.ts';
-import { ClusterProcess } from '../support/cluster-process.ts';
+import { Cluster } from '../support/cluster.ts';
 import { runCli } from '../support/command-line.ts';
-import { NodeProcess, root } from '../support/node-process.ts';
+import { Member, root } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const directory = directoryForEachTest();
@@ -63,7 +63,7 @@ test('a node ignores the data, backups and audit files of the newest release, wh
     args: ['--feature-level-limit', String(NEWEST_LEVEL)],
   };
   for (const each of [released, held, released]) {
-    const node = await NodeProcess.start(each);
+    const node = await Member.start(each);
     await backUp(node.rest);
     await node.stop();
     if (each === held) expect(addedFiles()).toEqual(['backups/README']);
@@ -72,7 +72,7 @@ test('a node ignores the data, backups and audit files of the newest release, wh
 
 test('start, restore and recover', async () => {
   mkdirSync(pathOf('backups'));
-  const node = await NodeProcess.start({ dataDir: directory.path, env: WITH_BACKUPS });
+  const node = await Member.start({ dataDir: directory.path, env: WITH_BACKUPS });
   await backUp(node.rest);
   await node.stop();
   await kvstore('restore', '--backup-folder', 'backups', '--data-dir', 'restored');
@@ -86,17 +86,17 @@ longTest()('a cluster, also in a folder of an earlier version', async () => {
   mkdirSync(pathOf('backups'));
   const env = { KVSTORE_BACKUP_FOLDER: pathOf('backups') };
   const options = { dataDir: pathOf('data'), env, args: ['--layout', 'services', '--tls'] };
-  await (await ClusterProcess.start(options)).stop();
+  await (await Cluster.start(options)).stop();
   expect(addedFiles()).toEqual([]);
   git('clean', '-fx', 'data/.gitignore');
-  await (await ClusterProcess.start(options)).stop();
+  await (await Cluster.start(options)).stop();
   expect(addedFiles()).toEqual([]);
 });
 
 test('a node in the root of a project hides none of its files', async () => {
   const mine = ['backup-2026/dump.sql', 'logs/notes.log', 'node-20/Dockerfile'];
   for (const name of mine) writeUserFile(name);
-  await (await NodeProcess.start({ dataDir: directory.path, args: ['--data-dir', '.'] })).stop();
+  await (await Member.start({ dataDir: directory.path, args: ['--data-dir', '.'] })).stop();
   expect(existsSync(pathOf('.gitignore'))).toBe(false);
   expect(addedFiles()).toEqual([...mine, 'cluster-secret'].toSorted());
 });

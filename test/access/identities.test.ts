@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { Authority, withOpenssl } from '../support/certificates.ts';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
+import { killLeftovers, Member } from '../support/member.ts';
 import { hasSlapd, PEOPLE, type Slapd, startSlapd } from '../support/peers/slapd.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
@@ -95,7 +95,7 @@ jwt:
   keys: ${keys}
 ${slapd === undefined ? '' : ldap}${ROLES_AND_USERS}`,
     );
-    let node = await NodeProcess.start({ dataDir });
+    let node = await Member.start({ dataDir });
     const curl = async (as: typeof admin, path: string, ...more: readonly string[]) => {
       const shown = ['--cacert', authority.caFile, '--cert', as.certFile, '--key', as.keyFile];
       const url = `${node.rest}/api/v1/${path}`;
@@ -145,7 +145,7 @@ ${slapd === undefined ? '' : ldap}${ROLES_AND_USERS}`,
     // Users from the file now belong to the store, so a deleted one stays deleted after a restart.
     expect((await curl(admin, 'admin/users/app-service', '-X', 'DELETE'))[0]).toBe(200);
     await node.stop();
-    node = await NodeProcess.start({ dataDir });
+    node = await Member.start({ dataDir });
     expect((await curl(admin, 'keys/a'))[0]).toBe(200);
     expect((await curl(other, 'keys/app:1', ...service))[0]).toBe(401);
   },

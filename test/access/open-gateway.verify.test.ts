@@ -5,7 +5,7 @@ import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { preloaded } from '../faults/preloaded/preloaded.ts';
 import { writeSetting } from '../faults/preloaded/settings.ts';
-import { ClusterProcess } from '../support/cluster-process.ts';
+import { Cluster } from '../support/cluster.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
 
 const TOKEN = 'token-of-the-cluster';
@@ -15,7 +15,7 @@ const directory = directoryForAllTests();
 test('a gateway that has lost its token serves nobody, and status, readiness, log and a metric name it', async () => {
   const tokenFile = join(directory.path, 'token');
   writeFileSync(tokenFile, TOKEN);
-  const cluster = await ClusterProcess.start({
+  const cluster = await Cluster.start({
     dataDir: join(directory.path, 'data'),
     args: ['--layout', 'nodes'],
     env: {

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { backupCommand, runCli } from '../support/command-line.ts';
-import { NodeProcess, type NodeOptions } from '../support/node-process.ts';
+import { Member, type MemberOptions } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const TOKEN = 'the-token-of-this-store';
@@ -21,30 +21,30 @@ beforeEach(() => {
   withToken = ['--auth-token-file', file];
 });
 
-const optionsOf = (args: readonly string[], name = 'store'): NodeOptions => ({
+const optionsOf = (args: readonly string[], name = 'store'): MemberOptions => ({
   dataDir: join(directory.path, name),
   args,
 });
 
 async function during<Result>(
-  options: NodeOptions,
-  use: (node: NodeProcess) => Promise<Result>,
+  options: MemberOptions,
+  use: (node: Member) => Promise<Result>,
 ): Promise<Result> {
-  const node = await NodeProcess.start(options);
+  const node = await Member.start(options);
   return use(node).finally(() => node.kill());
 }
 
-async function expectRefused(options: NodeOptions, message: RegExp): Promise<void> {
-  const { code, output } = await NodeProcess.startFails(options);
+async function expectRefused(options: MemberOptions, message: RegExp): Promise<void> {
+  const { code, output } = await Member.startFails(options);
   expect([code, output.match(/^kvstore: .*/gm)]).toEqual([1, [expect.stringMatching(message)]]);
 }
 
-const putSecret = (node: NodeProcess, headers = {}) =>
+const putSecret = (node: Member, headers = {}) =>
   fetch(node.url('secret'), { method: 'PUT', body: 'x', headers });
-const statusOfRead = async (node: NodeProcess, headers = {}) =>
+const statusOfRead = async (node: Member, headers = {}) =>
   (await fetch(node.url('secret'), { headers })).status;
 
-async function createAdministrator(node: NodeProcess, headers = {}): Promise<void> {
+async function createAdministrator(node: Member, headers = {}): Promise<void> {
   const kv = new KvClient(node.rest, { headers, timeout: '60s' });
   await kv.call('RoleSet', { role: 'admin', permissions: ['kvstore:*', 'cluster:*'] });
   await kv.call('UserSet', { username: 'ann', roles: ['admin'], password: PASSWORD });

@@ -6,7 +6,7 @@ import { KvClient } from '@kvstore/client';
 import { build } from 'esbuild';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
 import { Authority, withOpenssl } from '../support/certificates.ts';
-import { NodeProcess, root } from '../support/node-process.ts';
+import { Member, root } from '../support/member.ts';
 import { pythonWith } from '../support/peers/python.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
 
@@ -16,7 +16,7 @@ const PASSWORD = 'correct horse battery';
 const ANN = Buffer.from(`ann:${PASSWORD}`).toString('base64');
 let authority: Authority;
 let certificate: X509Certificate;
-let node: NodeProcess;
+let node: Member;
 
 /** Sets up the store as a user would, with a client that trusts only the CA that it is given. */
 async function start(): Promise<void> {
@@ -25,13 +25,13 @@ async function start(): Promise<void> {
   const server = authority.issue('server', { name: 'localhost', names });
   certificate = new X509Certificate(server.cert);
   const dataDir = folder.path;
-  const plain = await NodeProcess.start({ dataDir });
+  const plain = await Member.start({ dataDir });
   const open = new KvClient(plain.rest);
   await open.call('RoleSet', { role: 'admin', permissions: ['kvstore:*', 'cluster:*'] });
   await open.call('UserSet', { username: 'ann', roles: ['admin'], password: PASSWORD });
   await plain.stop();
   const env = { KVSTORE_TLS_CERT_FILE: server.certFile, KVSTORE_TLS_KEY_FILE: server.keyFile };
-  node = await NodeProcess.start({ dataDir, env });
+  node = await Member.start({ dataDir, env });
 }
 
 beforeAll(async () => {

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { eventually } from '@kvstore/testing';
 import { Authority, withOpenssl } from '../support/certificates.ts';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { Cluster, killLeftoverClusters } from '../support/cluster.ts';
 import { runCli } from '../support/command-line.ts';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { killLeftovers, Member, root } from '../support/member.ts';
 import { pythonWith } from '../support/peers/python.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
@@ -24,12 +24,12 @@ afterEach(async () => {
 });
 afterAll(() => folder.remove());
 
-function start(name: string, lines: readonly string[]): Promise<NodeProcess> {
+function start(name: string, lines: readonly string[]): Promise<Member> {
   const dataDir = join(folder.path, name);
   mkdirSync(dataDir);
   const settings = [`cert_file: ${server.certFile}`, `key_file: ${server.keyFile}`, ...lines];
   writeFileSync(join(dataDir, 'kvstore.yaml'), `tls:\n${settings.map((l) => `  ${l}\n`).join('')}`);
-  return NodeProcess.start({ dataDir });
+  return Member.start({ dataDir });
 }
 
 withOpenssl(
@@ -41,7 +41,7 @@ withOpenssl(
     });
     const args = ['--tls-cert-file', certFile, '--tls-key-file', keyFile];
     const env = { KVSTORE_ALLOWED_HOSTS: 'listed.example' };
-    const node = await NodeProcess.start({ dataDir: join(folder.path, 'hosts'), args, env });
+    const node = await Member.start({ dataDir: join(folder.path, 'hosts'), args, env });
     const codeUnder = async (host: string) => {
       const words = ['-s', '--cacert', authority.caFile, '-H', `host: ${host}`, node.url('a')];
       return String(JSON.parse((await run('curl', words)).stdout).code);
@@ -157,10 +157,10 @@ withOpenssl('a cluster with TLS: its commands ask the gateways, too', async () =
     KVSTORE_TLS_CLIENT_AUTH: 'require_and_verify_client_cert',
   };
   const dataDir = join(folder.path, 'cluster');
-  const refused = ClusterProcess.launch({ dataDir, env });
+  const refused = Cluster.launch({ dataDir, env });
   await eventually('it says what is missing', () => refused.output.includes('KVSTORE_CERT_FILE'));
   const own = { KVSTORE_CERT_FILE: client.certFile, KVSTORE_KEY_FILE: client.keyFile };
-  const cluster = ClusterProcess.launch({
+  const cluster = Cluster.launch({
     dataDir,
     args: ['--nodes', '1'],
     env: { ...env, ...own },

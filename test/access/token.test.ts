@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { KvClient } from '@kvstore/client';
 import { runCli } from '../support/command-line.ts';
-import { NodeProcess, root } from '../support/node-process.ts';
+import { Member, root } from '../support/member.ts';
 import { pythonWith } from '../support/peers/python.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
 
@@ -16,12 +16,12 @@ const TWO = 'other+token/0123456789';
 
 const directory = directoryForAllTests();
 const file = join(directory.path, 'token');
-let node: NodeProcess;
+let node: Member;
 
 beforeAll(async () => {
   writeFileSync(file, `${ONE}\n`);
   const dataDir = join(directory.path, 'data');
-  node = await NodeProcess.start({ dataDir, env: { KVSTORE_AUTH_TOKEN_FILE: file } });
+  node = await Member.start({ dataDir, env: { KVSTORE_AUTH_TOKEN_FILE: file } });
 });
 
 /** Writes the file and waits until the store has read it. */
@@ -119,7 +119,7 @@ test('a node does not start with a token that cannot be used', async () => {
   const path = join(directory.path, 'short');
   writeFileSync(path, 'secret');
   const dataDir = join(directory.path, 'other');
-  const { output } = await NodeProcess.startFails({
+  const { output } = await Member.startFails({
     dataDir,
     env: { KVSTORE_AUTH_TOKEN_FILE: path },
   });

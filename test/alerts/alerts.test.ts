@@ -5,7 +5,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { typeErrors } from '../deploy/type-errors.ts';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { firedAlerts } from './evaluation.ts';
 import { fileOf, type Recording, SCRAPE_SECONDS } from './recording.ts';

@@ -9,7 +9,7 @@ import { crash } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
 import { targetOf } from '../faults/fault.ts';
 import { FaultSite } from '../faults/site.ts';
-import type { ClusterProcess } from '../support/cluster-process.ts';
+import type { Cluster } from '../support/cluster.ts';
 import { fileOf, Recorder, SCRAPE_SECONDS } from './recording.ts';
 import { type Scenario, scenarios } from './scenarios.ts';
 
@@ -44,7 +44,7 @@ async function record({ name, fault, flags, minutes }: Scenario): Promise<void> 
 }
 
 /** Checks readiness at the metrics ports, which have no TLS. */
-async function isReady(cluster: ClusterProcess): Promise<boolean> {
+async function isReady(cluster: Cluster): Promise<boolean> {
   try {
     const ports = cluster.file.processes.flatMap(({ metrics }) => metrics ?? []);
     return (await Promise.all(ports.map((url) => fetch(new URL('/readyz', url))))).every(
@@ -56,7 +56,7 @@ async function isReady(cluster: ClusterProcess): Promise<boolean> {
 }
 
 /** A write and a read, at the first gateway that answers. */
-async function use(cluster: ClusterProcess): Promise<void> {
+async function use(cluster: Cluster): Promise<void> {
   for (const gateway of cluster.http) {
     const url = `${gateway}/api/v1/keys/a?timeout=2s`;
     try {

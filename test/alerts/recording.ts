@@ -3,8 +3,8 @@
  * rules read.
  */
 import { join } from 'node:path';
-import type { ClusterProcess } from '../support/cluster-process.ts';
-import { root } from '../support/node-process.ts';
+import type { Cluster } from '../support/cluster.ts';
+import { root } from '../support/member.ts';
 import { metricsIn, rules } from './rules.ts';
 
 export const SCRAPE_SECONDS = 15;
@@ -21,13 +21,13 @@ export interface Recording {
 export const fileOf = (name: string): string => join(root, 'test/alerts/testdata', `${name}.json`);
 
 export class Recorder {
-  readonly #cluster: Pick<ClusterProcess, 'file'>;
+  readonly #cluster: Pick<Cluster, 'file'>;
   readonly #metrics = new Set(rules.flatMap(({ expr }) => metricsIn(expr)));
   readonly #series = new Map<string, (number | undefined)[]>();
   readonly #beganSeconds = Date.now() / 1_000;
   #scrapes = 0;
 
-  constructor(cluster: Pick<ClusterProcess, 'file'>) {
+  constructor(cluster: Pick<Cluster, 'file'>) {
     this.#cluster = cluster;
   }
 

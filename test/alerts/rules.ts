@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 
 interface Rule {
   readonly alert: string;

@@ -3,9 +3,9 @@ import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
+import { Cluster, EACH_LAYOUT } from '../support/cluster.ts';
 import { kvstore } from '../support/command-line.ts';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { hasSwift, startSwiftIn, SWIFT_ADMIN } from '../support/peers/swift-server.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
@@ -70,7 +70,7 @@ async function untilCopied(http: string): Promise<void> {
 /** Restores into a new store that knows only the copy. */
 async function expectRestores(env: Record<string, string>, time: string): Promise<void> {
   for (const name of ['first', 'old']) rmSync(path(name), { recursive: true });
-  const node = await NodeProcess.start({ dataDir: path('new'), env: { ...keys(), ...env } });
+  const node = await Member.start({ dataDir: path('new'), env: { ...keys(), ...env } });
   const restored = await kvstore(node.rest, 'backup', 'restore', '--time', time);
   expect(restored).toEqual({ code: 0, output: expect.stringContaining('Restored 1 key') });
   expect(await (await fetch(node.url('a'))).text()).toBe('middle');
@@ -85,7 +85,7 @@ test.each(EACH_LAYOUT)(
       KVSTORE_BACKUP_FOLDER: path('first'),
       KVSTORE_BACKUP_COPY_FOLDER: path('second'),
     };
-    const cluster = await ClusterProcess.start({ dataDir: path('old'), args, env });
+    const cluster = await Cluster.start({ dataDir: path('old'), args, env });
     const [http] = cluster.http as readonly [string];
     await untilListed(http, /^copy: .*second, newest backup \d+T/m);
     renameSync(path('second'), path('away'));
@@ -126,7 +126,7 @@ test.each(EACH_LAYOUT)(
       const backup = { storage: { folder: path('first') }, copy_to: copy };
       writeFileSync(path('old', 'kvstore.yaml'), JSON.stringify({ backup }));
       const aws = { AWS_ENDPOINT_URL: endpoint, AWS_EC2_METADATA_DISABLED: 'true' };
-      const node = await NodeProcess.start({ dataDir: path('old'), env: { ...keys(), ...aws } });
+      const node = await Member.start({ dataDir: path('old'), env: { ...keys(), ...aws } });
       const time = await backUpAndWrite(node.rest);
       await untilCopied(node.rest);
       await node.stop();

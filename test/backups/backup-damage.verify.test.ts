@@ -13,17 +13,17 @@ import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { kvstore } from '../support/command-line.ts';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const WAIT_MS = 90_000;
 const directory = directoryForEachTest();
 const path = (...names: readonly string[]): string => join(directory.path, ...names);
-let node: NodeProcess;
+let node: Member;
 
 async function start(): Promise<void> {
   const env = { KVSTORE_BACKUP_FOLDER: path('first'), KVSTORE_BACKUP_COPY_FOLDER: path('second') };
-  node = await NodeProcess.start({ dataDir: path('node'), env });
+  node = await Member.start({ dataDir: path('node'), env });
 }
 
 beforeEach(async () => {

@@ -7,7 +7,7 @@ import { openTarget } from '@kvstore/backup';
 import { SeededRandom } from '@kvstore/std';
 import { eventually, TcpProxy } from '@kvstore/testing';
 import { listed } from '../../libs/backup/src/target/target-conformance.test-support.ts';
-import { ClusterProcess, killLeftoverClusters, LAYOUTS } from '../support/cluster-process.ts';
+import { Cluster, killLeftoverClusters, LAYOUTS } from '../support/cluster.ts';
 import { runCli } from '../support/command-line.ts';
 import { RecordedWriters } from '../support/workloads/recorded-writers.ts';
 import { hasSwift, startSwiftIn, type Swift, SWIFT_ADMIN } from '../support/peers/swift-server.ts';
@@ -33,7 +33,7 @@ async function startSwiftAgain(): Promise<void> {
   proxy.redirect(swift.port);
 }
 
-function startCluster(name: string, args: readonly string[]): Promise<ClusterProcess> {
+function startCluster(name: string, args: readonly string[]): Promise<Cluster> {
   const env = {
     KVSTORE_BACKUP_BUCKET: BUCKET,
     KVSTORE_BACKUP_ENDPOINT: endpoint(),
@@ -42,23 +42,23 @@ function startCluster(name: string, args: readonly string[]): Promise<ClusterPro
     AWS_ACCESS_KEY_ID: SWIFT_ADMIN.accessKeyId,
     AWS_SECRET_ACCESS_KEY: SWIFT_ADMIN.secretAccessKey,
   };
-  return ClusterProcess.start({ dataDir: pathOf(name), args, env });
+  return Cluster.start({ dataDir: pathOf(name), args, env });
 }
 
 /** Runs `kvstore backup …`. Rejects with its output if it fails. */
-async function backup(cluster: ClusterProcess, ...words: readonly string[]): Promise<unknown> {
+async function backup(cluster: Cluster, ...words: readonly string[]): Promise<unknown> {
   const options = ['--endpoints', cluster.http[0]!, '--timeout', '240s', '-o', 'json'];
   return JSON.parse((await runCli(['backup', ...words, ...options])).stdout);
 }
 
-async function contentOf(cluster: ClusterProcess): Promise<Record<string, string>> {
+async function contentOf(cluster: Cluster): Promise<Record<string, string>> {
   const answer = await fetch(`${cluster.http[0]}/api/v1/keys?limit=1000`);
   const { entries } = (await answer.json()) as { entries: { key: string; value: string }[] };
   return Object.fromEntries(entries.map(({ key, value }) => [key, value]));
 }
 
 /** Waits until everything that was acknowledged before the call is archived. */
-async function untilArchived(cluster: ClusterProcess): Promise<void> {
+async function untilArchived(cluster: Cluster): Promise<void> {
   const commits = cluster
     .names('consensus')
     .map((name) => cluster.metric(name, 'kvstore_raft_commit_index'));

@@ -2,9 +2,9 @@
 import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, longTest } from '@kvstore/testing';
-import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
+import { Cluster, EACH_LAYOUT } from '../support/cluster.ts';
 import { backupCommand } from '../support/command-line.ts';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const directory = directoryForEachTest();
@@ -35,7 +35,7 @@ test('one node backs itself up, encrypted, and continues after a restart', async
     KVSTORE_BACKUP_KEY: Buffer.alloc(32, 7).toString('base64'),
     KVSTORE_BACKUP_SAMPLE_RATE: '1',
   };
-  let node = await NodeProcess.start({ dataDir: directory.path, env });
+  let node = await Member.start({ dataDir: directory.path, env });
   await put(node.rest, 'small', 'secret text');
   await put(node.rest, 'large', Buffer.alloc(3 * 1024 * 1024, 'secret text'));
   const made = backup(node, 'now');
@@ -46,7 +46,7 @@ test('one node backs itself up, encrypted, and continues after a restart', async
   await eventually('its log says so', () => node.output.includes(isEqual));
 
   await node.stop();
-  node = await NodeProcess.start({ dataDir: directory.path, env });
+  node = await Member.start({ dataDir: directory.path, env });
   await put(node.rest, 'later', '1');
   await eventually('the log is archived', async () => {
     const page = await (await fetch(node.metrics)).text();
@@ -70,15 +70,15 @@ test('one node backs itself up, encrypted, and continues after a restart', async
     [{}, 'KVSTORE_BACKUP_TYPE=none'],
     [{ KVSTORE_BACKUP_FOLDER: folder }, 'backup_encryption to none'],
   ] as const) {
-    const refused = await NodeProcess.startFails({ dataDir: directory.path, env: kept });
+    const refused = await Member.startFails({ dataDir: directory.path, env: kept });
     expect(refused.output).toContain(remedy);
   }
-  node = await NodeProcess.start({ dataDir: directory.path, env: { KVSTORE_BACKUP_TYPE: 'none' } });
+  node = await Member.start({ dataDir: directory.path, env: { KVSTORE_BACKUP_TYPE: 'none' } });
   expect(await node.stop()).toBe(0);
 });
 
 longTest()('a missing destination is reported, and backups resume when it is back', async () => {
-  const node = await NodeProcess.start({
+  const node = await Member.start({
     dataDir: directory.path,
     env: { KVSTORE_BACKUP_FOLDER: folder },
   });
@@ -94,7 +94,7 @@ longTest()('a missing destination is reported, and backups resume when it is bac
 });
 
 longTest().each(EACH_LAYOUT)('%s: a cluster runs a backup service', async (layout, flags) => {
-  const cluster = await ClusterProcess.start({
+  const cluster = await Cluster.start({
     dataDir: join(directory.path, 'data'),
     args: flags,
     env: { KVSTORE_BACKUP_FOLDER: folder },
@@ -117,14 +117,14 @@ longTest().each(EACH_LAYOUT)('%s: a cluster runs a backup service', async (layou
 
 longTest()('a bucket that cannot be opened fails backups, and the node serves', async () => {
   const env = { KVSTORE_BACKUP_BUCKET: 'a/b', KVSTORE_BACKUP_ENDPOINT: 'http://127.0.0.1:9' };
-  const node = await NodeProcess.start({ dataDir: directory.path, env });
+  const node = await Member.start({ dataDir: directory.path, env });
   await put(node.rest, 'a', '1');
   const stderr = expect.stringContaining('is not a valid bucket name') as string;
   expect(backup(node, 'now')).toMatchObject({ status: 1, stderr });
 });
 
 test('without a backup destination, a command says at once how to configure one', async () => {
-  const node = await NodeProcess.start({ dataDir: directory.path });
+  const node = await Member.start({ dataDir: directory.path });
   const beganMs = performance.now();
   // A command that retried its request would take the whole 60 s.
   const { status, stderr } = backup(node, 'list', '--timeout', '60s');
@@ -145,7 +145,7 @@ test.each([
   [{ KVSTORE_BACKUP_SAMPLE_RATE: '10%' }, 'expected a number from 0 to 1'],
 ] as const)('%j is refused before anything starts', async (env, message) => {
   const isType = 'KVSTORE_BACKUP_TYPE' in env;
-  const { code, output } = await NodeProcess.startFails({
+  const { code, output } = await Member.startFails({
     dataDir: directory.path,
     env: { ...(!isType && { KVSTORE_BACKUP_FOLDER: folder }), ...env },
   });
@@ -169,7 +169,7 @@ test('the backup options can be set in the configuration file', async () => {
       '',
     ].join('\n'),
   );
-  const node = await NodeProcess.start({ dataDir: directory.path });
+  const node = await Member.start({ dataDir: directory.path });
   // Nothing is written meanwhile, and all three backups may be made within a second.
   const made = [1, 2, 3].map(() => backup(node, 'now'));
   expect(made.map(({ status }) => status)).toEqual([0, 0, 0]);

@@ -14,7 +14,7 @@ import { amount, longTest, runSeed } from '@kvstore/testing';
 import { runClientCommand } from '../../apps/cli/src/client/client-command.ts';
 import { clientCommandOf } from '../../apps/cli/src/client/client-commands.ts';
 import { CommandError } from '../../apps/cli/src/command-error.ts';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
 
 const given = process.env['SEED'];
@@ -23,12 +23,12 @@ const SEEDS = given
   : Array.from({ length: amount(1, 6) }, (_, i) => runSeed() + i);
 
 const directory = directoryForAllTests();
-let node: NodeProcess;
+let node: Member;
 let kv: KvClient;
 let namespaces = 0;
 
 beforeAll(async () => {
-  node = await NodeProcess.start({ dataDir: directory.path });
+  node = await Member.start({ dataDir: directory.path });
   kv = new KvClient(node.rest, { timeout: '60s' });
 });
 

@@ -3,9 +3,9 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess } from '../support/cluster-process.ts';
+import { Cluster } from '../support/cluster.ts';
 import { CLI_MAIN } from '../support/command-line.ts';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const KEYS = 50;
@@ -25,7 +25,7 @@ const recover = (...words: readonly string[]) =>
 
 test('one directory that is left serves every write that its node had, and grows again', async () => {
   const dataDir = join(directory.path, 'data');
-  const lost = await ClusterProcess.start({ dataDir, args: ['--no-restart'] });
+  const lost = await Cluster.start({ dataDir, args: ['--no-restart'] });
   const [http] = lost.http as readonly [string];
   const keys = Array.from({ length: KEYS }, (_, i) => `key-${i}`);
   const answers = await Promise.all(keys.map(async (key) => (await put(http, key)).json()));
@@ -48,13 +48,13 @@ test('one directory that is left serves every write that its node had, and grows
   expect(readdirSync(dataDir)).not.toContain('standalone');
   expect(recover('--data-dir', dataDir, '--yes')).toMatchObject({ status: 0, stderr: '' });
 
-  const node = await NodeProcess.start({ dataDir: directory.path, args: ['--node-id', 'node-2'] });
+  const node = await Member.start({ dataDir: directory.path, args: ['--node-id', 'node-2'] });
   await expectAll(node.rest, keys, answers);
   expect((await put(node.rest, 'by-one')).status).toBe(201);
   await node.kill();
 
-  expect(await ClusterProcess.commandOn(dataDir, 'adopt')).toMatchObject({ code: 0 });
-  const cluster = await ClusterProcess.start({ dataDir });
+  expect(await Cluster.commandOn(dataDir, 'adopt')).toMatchObject({ code: 0 });
+  const cluster = await Cluster.start({ dataDir });
   for (const words of [['add'], ['add']]) {
     expect(await cluster.command(...words)).toMatchObject({ code: 0 });
   }

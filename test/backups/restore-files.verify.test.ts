@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { untilArchived } from '../releases/records/backups.ts';
-import { ClusterProcess } from '../support/cluster-process.ts';
+import { Cluster } from '../support/cluster.ts';
 import { CLI_MAIN, kvstore } from '../support/command-line.ts';
 import {
   expectMarkers,
@@ -14,7 +14,7 @@ import {
   newKeyFile,
   writeMarkers,
 } from '../support/stored/encrypted-data.ts';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const directory = directoryForEachTest();
@@ -22,9 +22,9 @@ const path = (...names: readonly string[]): string => join(directory.path, ...na
 
 beforeEach(() => mkdirSync(path('backups')));
 
-function start(name: string, ...args: readonly string[]): Promise<NodeProcess> {
+function start(name: string, ...args: readonly string[]): Promise<Member> {
   mkdirSync(path(name), { recursive: true });
-  return NodeProcess.start({ dataDir: path(name), args });
+  return Member.start({ dataDir: path(name), args });
 }
 
 const destination = (): readonly string[] => ['--backup-folder', path('backups')];
@@ -37,7 +37,7 @@ const restoreWords = (name: string): readonly string[] => [
 const restore = (name: string, ...words: readonly string[]) =>
   kvstore('', ...restoreWords(name), ...words);
 
-async function backUp({ rest }: NodeProcess): Promise<void> {
+async function backUp({ rest }: Member): Promise<void> {
   expect(await kvstore(rest, 'backup', 'now')).toMatchObject({ code: 0 });
 }
 
@@ -139,8 +139,8 @@ test('a point after the backup equals its restore through the log, also on nodes
   await node.kill();
 
   const dataDir = path('files', 'data');
-  expect(await ClusterProcess.commandOn(dataDir, 'adopt')).toMatchObject({ code: 0 });
-  const cluster = await ClusterProcess.start({ dataDir, env: { KVSTORE_BACKUP_TYPE: 'none' } });
+  expect(await Cluster.commandOn(dataDir, 'adopt')).toMatchObject({ code: 0 });
+  const cluster = await Cluster.start({ dataDir, env: { KVSTORE_BACKUP_TYPE: 'none' } });
   for (const words of [['add'], ['add'], ['remove', 'node-1']]) {
     expect(await cluster.command(...words)).toMatchObject({ code: 0 });
   }
@@ -164,7 +164,7 @@ test('a kill or a damaged file leaves nothing that serves, and the next restore 
     await exited;
     // The restore may have finished before the kill.
     if (existsSync(join(data, 'standalone'))) break;
-    const { output } = await NodeProcess.startFails({ dataDir: path('new') });
+    const { output } = await Member.startFails({ dataDir: path('new') });
     expect(output).toContain('was interrupted');
   }
   if (!existsSync(join(data, 'standalone')))

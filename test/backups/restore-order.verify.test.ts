@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { kvstore, runCli } from '../support/command-line.ts';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const INDEX = { prefix: 'chat/', fields: ['create_revision'] };
@@ -16,16 +16,16 @@ const settings = () => ({
   KVSTORE_BACKUP_FOLDER: join(directory.path, 'backups'),
 });
 
-function start(name: string): Promise<NodeProcess> {
-  return NodeProcess.start({ dataDir: join(directory.path, name), env: settings() });
+function start(name: string): Promise<Member> {
+  return Member.start({ dataDir: join(directory.path, name), env: settings() });
 }
 
-function clientOf({ rest }: NodeProcess): KvClient {
+function clientOf({ rest }: Member): KvClient {
   return new KvClient(rest, { timeout: '60s' });
 }
 
 /** Creates z and l before the backup, and a after it. Returns a time before the last key, b. */
-async function startChat(): Promise<{ node: NodeProcess; time: string }> {
+async function startChat(): Promise<{ node: Member; time: string }> {
   mkdirSync(join(directory.path, 'backups'));
   const node = await start('old');
   const kv = clientOf(node);
@@ -46,7 +46,7 @@ async function startChat(): Promise<{ node: NodeProcess; time: string }> {
 }
 
 /** Adds the key c, and returns the names of the keys in the order of the index. */
-async function orderWithNewKey(node: NodeProcess): Promise<string> {
+async function orderWithNewKey(node: Member): Promise<string> {
   const kv = clientOf(node);
   const isReady = async () =>
     (await kv.call('IndexGet', { name: 'created' })).index?.state === 'ready';
@@ -62,7 +62,7 @@ async function restoreFromFiles(name: string, time: string): Promise<string> {
   return (await runCli(words, { env: settings() })).stderr;
 }
 
-async function restoreInto({ rest }: NodeProcess, ...words: string[]): Promise<string> {
+async function restoreInto({ rest }: Member, ...words: string[]): Promise<string> {
   const { code, output } = await kvstore(rest, 'backup', 'restore', ...words);
   if (code !== 0) throw new Error(output);
   return output;

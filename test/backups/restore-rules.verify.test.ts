@@ -4,19 +4,19 @@ import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { kvstore } from '../support/command-line.ts';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const KEYS = 600;
 const directory = directoryForEachTest();
-let node: NodeProcess;
+let node: Member;
 let kv: KvClient;
 let backup: string;
 
 beforeEach(async () => {
   const folder = join(directory.path, 'backups');
   mkdirSync(folder);
-  node = await NodeProcess.start({
+  node = await Member.start({
     dataDir: directory.path,
     env: { KVSTORE_BACKUP_FOLDER: folder },
   });

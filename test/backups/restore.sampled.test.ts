@@ -3,9 +3,9 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually, longTest } from '@kvstore/testing';
-import { ClusterProcess, eachLayout } from '../support/cluster-process.ts';
+import { Cluster, eachLayout } from '../support/cluster.ts';
 import { backupCommand, runCli } from '../support/command-line.ts';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { webhookReceiver } from '../support/peers/sink-receiver.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { RecordedWriters } from '../support/workloads/recorded-writers.ts';
@@ -21,10 +21,10 @@ beforeEach(() => {
 });
 
 /** A node with a data directory of its own, and the shared target. */
-function start(name: string, env: Readonly<Record<string, string>> = {}): Promise<NodeProcess> {
+function start(name: string, env: Readonly<Record<string, string>> = {}): Promise<Member> {
   const dataDir = join(directory.path, name);
   const backups = { KVSTORE_BACKUP_FOLDER: folder, KVSTORE_BACKUP_KEY: KEY };
-  return NodeProcess.start({ dataDir, env: { ...backups, ...env } });
+  return Member.start({ dataDir, env: { ...backups, ...env } });
 }
 
 const PLAIN_TEXT = '.*warning: The backup is encrypted, and this store is not.*\n';
@@ -54,9 +54,9 @@ interface Acknowledged {
 /** Records the acknowledged writes of a client, in order. */
 class Writes {
   readonly all: Acknowledged[] = [];
-  readonly #node: NodeProcess;
+  readonly #node: Member;
 
-  constructor(node: NodeProcess) {
+  constructor(node: Member) {
     this.#node = node;
   }
 
@@ -87,7 +87,7 @@ class Writes {
 }
 
 async function contentOf(
-  { rest }: Pick<NodeProcess, 'rest'>,
+  { rest }: Pick<Member, 'rest'>,
   prefix = '',
 ): Promise<Record<string, string>> {
   const answer = await fetch(`${rest}/api/v1/keys?limit=1000&prefix=${prefix}`);
@@ -97,7 +97,7 @@ async function contentOf(
   return Object.fromEntries(entries.map(({ key, value = '' }) => [key, value]));
 }
 
-async function untilArchived(node: NodeProcess): Promise<void> {
+async function untilArchived(node: Member): Promise<void> {
   await eventually('the log is archived', async () => {
     const page = await (await fetch(node.metrics)).text();
     return /^kvstore_backup_archive_lag_entries 0$/m.test(page);
@@ -249,7 +249,7 @@ longTest().each(eachLayout({ inCi: 'services' }))(
     await writes.write(20);
     await untilArchived(old);
     await old.stop();
-    const cluster = await ClusterProcess.start({
+    const cluster = await Cluster.start({
       dataDir: join(directory.path, 'cluster'),
       args: flags,
       env: { KVSTORE_BACKUP_FOLDER: folder, KVSTORE_BACKUP_KEY: KEY },

@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Layout } from '../../apps/supervisor/src/cli/arguments.ts';
-import { killLeftoverClusters } from '../support/cluster-process.ts';
+import { killLeftoverClusters } from '../support/cluster.ts';
 import { ClusterOfTrials } from './cluster-of-trials.ts';
 import { type Scenario, scenariosOf } from './scenarios.ts';
 import { ELECTION } from './trial.ts';

@@ -8,7 +8,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '@kvstore/std';
 import { checkLinearizability, describeCheck, eventually, type Operation } from '@kvstore/testing';
-import type { ClusterFile, ClusterProcess } from '../support/cluster-process.ts';
+import type { ClusterFile, Cluster } from '../support/cluster.ts';
 import { withThreadStarts } from '../support/gateway-threads.ts';
 import { type Target, targetOf, withFault } from '../faults/fault.ts';
 import type { FaultSite } from '../faults/site.ts';
@@ -129,18 +129,18 @@ export async function runTrial({
 
 function gatewaysFor(
   { clientsElsewhere = false }: Scenario,
-  { file }: ClusterProcess,
+  { file }: Cluster,
   victims: readonly string[],
 ): ClusterFile['gateways'] {
   return file.gateways.filter(({ node = '' }) => !(clientsElsewhere && victims.includes(node)));
 }
 
-async function termOf(cluster: ClusterProcess): Promise<number | null | undefined> {
+async function termOf(cluster: Cluster): Promise<number | null | undefined> {
   return (await cluster.status()).groups[0]?.term;
 }
 
 /** Waits until every member takes part again. */
-export async function untilWhole(cluster: ClusterProcess): Promise<void> {
+export async function untilWhole(cluster: Cluster): Promise<void> {
   await cluster.untilReady(recoveryMsMax());
   await eventually(
     'every member takes part',
@@ -163,7 +163,7 @@ function linearizability(history: readonly Operation[]): readonly string[] {
   return result.kind === 'ok' ? [] : [describeCheck(result)];
 }
 
-export async function stateViolations(cluster: ClusterProcess): Promise<readonly string[]> {
+export async function stateViolations(cluster: Cluster): Promise<readonly string[]> {
   const ended = cluster.file.processes.filter(({ state }) => state === 'exited');
   const violations = ended.map(({ name }) => `${name} has ended by itself`);
   try {

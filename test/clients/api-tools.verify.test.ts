@@ -5,7 +5,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { needs } from '@kvstore/testing';
-import { NodeProcess, root } from '../support/node-process.ts';
+import { Member, root } from '../support/member.ts';
 import { codeOf } from '../support/quick-start.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
 
@@ -23,7 +23,7 @@ interface BrunoItem {
 
 const TOOLS = process.env['KV_API_TOOLS'] ?? '';
 const directory = directoryForAllTests();
-let node: NodeProcess;
+let node: Member;
 let cwd: string;
 
 const run = (program: string, ...words: string[]) =>
@@ -39,7 +39,7 @@ beforeAll(async () => {
   mkdirSync(cwd);
   symlinkSync(join(TOOLS, 'node_modules'), join(cwd, 'node_modules'));
   save('package.json', '{"type": "module"}');
-  node = await NodeProcess.start({ dataDir: join(directory.path, 'data') });
+  node = await Member.start({ dataDir: join(directory.path, 'data') });
 });
 
 /** Sends the first request of the collection that matches each pattern, and returns the answers. */

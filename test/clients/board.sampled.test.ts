@@ -15,7 +15,7 @@ import { parse, stringify } from 'yaml';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
 import { Detour } from '../../apps/gateway/test-support/detour.ts';
 import { ConsolePage } from '../support/console-page.ts';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { killLeftovers, Member, root } from '../support/member.ts';
 import { codeOf } from '../support/quick-start.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
@@ -121,7 +121,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await once(server.listen(0, '127.0.0.1'), 'listening');
     origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
     writeSettings();
-    const node = await NodeProcess.start({ dataDir: directory.path });
+    const node = await Member.start({ dataDir: directory.path });
     detour = await Detour.start(Number(new URL(node.rest).port));
     const commands = codeOf('examples/board/README.md', 'Set it up', 'sh').replaceAll(
       'npx --no-install kvstore',

@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { build } from 'esbuild';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { killLeftovers, Member, root } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const describeInBrowser = browserPath === undefined ? describe.skip : describe;
@@ -32,7 +32,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
   test('the client writes, reads, watches and locks', async () => {
     const origin = `http://127.0.0.1:${(page.address() as AddressInfo).port}`;
     const env = { KVSTORE_CORS_ORIGINS: origin };
-    const node = await NodeProcess.start({ dataDir: directory.path, env });
+    const node = await Member.start({ dataDir: directory.path, env });
     const { outputFiles } = await build({
       stdin: { contents: `export * from '@kvstore/client'`, resolveDir: root },
       bundle: true,

@@ -7,7 +7,7 @@ import { KvClient } from '@kvstore/client';
 import * as fc from 'fast-check';
 import { z } from 'zod';
 import { CLI_MAIN } from '../support/command-line.ts';
-import { NodeProcess, root } from '../support/node-process.ts';
+import { Member, root } from '../support/member.ts';
 import { pythonWith } from '../support/peers/python.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
 
@@ -48,11 +48,11 @@ const keys = documents.map((_, i) => `d/${String(i).padStart(3, '0')}`);
 const run = promisify(execFile);
 const directory = directoryForAllTests();
 const python = pythonWith('dataclasses', 'http.client') ?? '';
-let node: NodeProcess;
+let node: Member;
 let kv: KvClient;
 
 beforeAll(async () => {
-  node = await NodeProcess.start({ dataDir: join(directory.path, 'data') });
+  node = await Member.start({ dataDir: join(directory.path, 'data') });
   kv = new KvClient(node.rest);
 });
 afterAll(async () => {

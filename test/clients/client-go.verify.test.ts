@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { GO_GENERATORS, goStubs } from '../../scripts/api/go-stubs.ts';
-import { NodeProcess, root } from '../support/node-process.ts';
+import { Member, root } from '../support/member.ts';
 import { codeOf } from '../support/quick-start.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
 
@@ -25,8 +25,8 @@ const hasGenerators = GO_GENERATORS.every(has);
 
 const directory = directoryForAllTests();
 const TOKEN = 'first-token-0123456789';
-let node: NodeProcess;
-let locked: NodeProcess;
+let node: Member;
+let locked: Member;
 
 (hasGenerators ? test : test.skip)('the messages are those of the declaration', () => {
   for (const [path, generated] of Object.entries(goStubs())) {
@@ -64,10 +64,10 @@ describe('on a node', () => {
     if (!hasGo) return;
     for (const name of ['src', 'data', 'locked']) mkdirSync(join(directory.path, name));
     symlinkSync(SOURCES, join(directory.path, 'src/kvstore'));
-    node = await NodeProcess.start({ dataDir: join(directory.path, 'data') });
+    node = await Member.start({ dataDir: join(directory.path, 'data') });
     const token = join(directory.path, 'token');
     writeFileSync(token, TOKEN);
-    locked = await NodeProcess.start({
+    locked = await Member.start({
       dataDir: join(directory.path, 'locked'),
       env: { KVSTORE_AUTH_TOKEN_FILE: token },
     });

@@ -6,7 +6,7 @@ import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { z } from 'zod';
 import { CLI_MAIN } from '../support/command-line.ts';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const ID = 1_234_567_890_123_456_789n;
@@ -14,11 +14,11 @@ const DOCUMENT = `{"id":${ID},"n":1}`;
 
 const run = promisify(execFile);
 const directory = temporaryDirectory();
-let node: NodeProcess;
+let node: Member;
 let kv: KvClient;
 
 beforeAll(async () => {
-  node = await NodeProcess.start({ dataDir: join(directory.path, 'data') });
+  node = await Member.start({ dataDir: join(directory.path, 'data') });
   kv = new KvClient(node.rest);
 });
 afterAll(async () => {

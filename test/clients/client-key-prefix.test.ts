@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { type Fetch, KvClient } from '@kvstore/client';
 import { kvHealth } from '@kvstore/client/nest';
 import { sessionStore } from '@kvstore/client/sessions';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const directory = directoryForEachTest();
@@ -15,7 +15,7 @@ const [TOKEN, PASSWORD] = ['the-token-of-the-administrator-0123456789', 'a passw
 test('a user with a key prefix checks the health of the store, and keeps sessions', async () => {
   const env = { KVSTORE_AUTH_TOKEN_FILE: join(directory.path, 'token') };
   writeFileSync(env.KVSTORE_AUTH_TOKEN_FILE, TOKEN);
-  const { rest } = await NodeProcess.start({ dataDir: join(directory.path, 'data'), env });
+  const { rest } = await Member.start({ dataDir: join(directory.path, 'data'), env });
   await using admin = new KvClient(rest, { token: TOKEN, timeout: '1m' });
   await admin.call('RoleSet', { role: 'admin', permissions: ['cluster:*'] });
   await admin.call('UserSet', { username: 'admin', roles: ['admin'], password: PASSWORD });

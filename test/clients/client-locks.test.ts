@@ -5,16 +5,16 @@ import { promisify } from 'node:util';
 import { KvClient, type Lock } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { z } from 'zod';
-import { NodeProcess, root } from '../support/node-process.ts';
+import { Member, root } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const directory = temporaryDirectory();
-let node: NodeProcess;
+let node: Member;
 let kv: KvClient;
 let warn: jest.SpyInstance;
 
 beforeAll(async () => {
-  node = await NodeProcess.start({ dataDir: directory.path });
+  node = await Member.start({ dataDir: directory.path });
 });
 beforeEach(() => {
   kv = new KvClient(node.rest);

@@ -11,17 +11,17 @@ import { Controller, type INestMicroservice, Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { EventPattern } from '@nestjs/microservices';
 import { servicesOf } from '../compose/services.ts';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { killLeftovers, Member, root } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const PATIENCE_MS = 60_000;
 const directory = temporaryDirectory();
 const apps: INestMicroservice[] = [];
-let node: NodeProcess;
+let node: Member;
 let kv: KvClient;
 
 beforeAll(async () => {
-  node = await NodeProcess.start({ dataDir: directory.path });
+  node = await Member.start({ dataDir: directory.path });
   kv = new KvClient(node.rest, { timeout: '60s' });
 });
 afterEach(() => Promise.all(apps.splice(0).map((app) => app.close())));

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { NodeProcess, root } from '../support/node-process.ts';
+import { Member, root } from '../support/member.ts';
 import { pythonWith } from '../support/peers/python.ts';
 import { codeOf } from '../support/quick-start.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
@@ -13,12 +13,12 @@ const python = pythonWith('dataclasses', 'http.client') ?? '';
 const withPython = python === '' ? test.skip : test;
 const sources = join(root, 'clients/python');
 const directory = directoryForAllTests();
-let node: NodeProcess;
-let unrelated: NodeProcess;
+let node: Member;
+let unrelated: Member;
 
 beforeAll(async () => {
   const start = (name: string) =>
-    NodeProcess.start({ dataDir: mkdtempSync(join(directory.path, name)) });
+    Member.start({ dataDir: mkdtempSync(join(directory.path, name)) });
   [node, unrelated] = await Promise.all([start('node'), start('unrelated')]);
 });
 

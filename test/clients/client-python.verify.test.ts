@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { NodeProcess, root } from '../support/node-process.ts';
+import { Member, root } from '../support/member.ts';
 import { pythonWith } from '../support/peers/python.ts';
 import { blocksOf } from '../support/quick-start.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
@@ -17,7 +17,7 @@ const directory = directoryForEachTest();
 (python === '' ? test.skip : test)(
   'batches, listings, updates, leases and locks (python3)',
   async () => {
-    const node = await NodeProcess.start({ dataDir: directory.path });
+    const node = await Member.start({ dataDir: directory.path });
     const env = { ...process.env, PYTHONDONTWRITEBYTECODE: '1', KVSTORE_REST: node.rest };
     const { stderr } = await run(python, ['test_operations.py'], { cwd: sources, env });
     expect(stderr).toMatch(/\nOK\s*$/);

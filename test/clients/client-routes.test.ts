@@ -7,7 +7,7 @@ import { eventually } from '@kvstore/testing';
 import { build } from 'esbuild';
 import { entryJson, RawServer, response } from '../../clients/typescript/test/raw-server.ts';
 import { Authority } from '../../libs/platform/tls/src/authority/index.ts';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 /** Far below the time for which the servers keep an idle connection. */

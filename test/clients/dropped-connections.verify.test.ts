@@ -10,7 +10,7 @@ import { eventually, freePort, needs, TcpProxy } from '@kvstore/testing';
 import { Authority } from '@kvstore/tls/authority';
 import { hasNginx, Nginx } from '../../apps/gateway/test-support/nginx.ts';
 import { CLI_MAIN } from '../support/command-line.ts';
-import { NodeProcess, root } from '../support/node-process.ts';
+import { Member, root } from '../support/member.ts';
 import { Haproxy, hasHaproxy } from '../support/peers/haproxy.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
@@ -67,12 +67,12 @@ const { certFile, keyFile } = authority.ensureCertificate('proxy', {
   name: 'proxy',
   hosts: ['127.0.0.1'],
 });
-let node: NodeProcess;
+let node: Member;
 
 beforeAll(async () => {
   // HAProxy looks for the key beside the certificate.
   copyFileSync(keyFile, `${certFile}.key`);
-  node = await NodeProcess.start({ dataDir: join(directory.path, 'node') });
+  node = await Member.start({ dataDir: join(directory.path, 'node') });
 });
 afterAll(async () => {
   await node.stop();

@@ -3,16 +3,16 @@ import { execFile, spawnSync } from 'node:child_process';
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { NodeProcess, root } from '../support/node-process.ts';
+import { Member, root } from '../support/member.ts';
 import { codeOf } from '../support/quick-start.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
 
 const run = promisify(execFile);
 const directory = directoryForAllTests();
-let node: NodeProcess;
+let node: Member;
 
 beforeAll(async () => {
-  node = await NodeProcess.start({ dataDir: directory.path });
+  node = await Member.start({ dataDir: directory.path });
 });
 
 test('the program for openapi-fetch compiles under strict, and prints what the manual says', async () => {

@@ -11,7 +11,7 @@ import { eventually } from '@kvstore/testing';
 import { build } from 'esbuild';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
 import { Detour } from '../../apps/gateway/test-support/detour.ts';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { killLeftovers, Member, root } from '../support/member.ts';
 import { codeOf } from '../support/quick-start.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
@@ -49,7 +49,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     browser = await Browser.start();
     await once(server.listen(0, '127.0.0.1'), 'listening');
     origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-    const node = await NodeProcess.start({
+    const node = await Member.start({
       dataDir: directory.path,
       env: { KVSTORE_CORS_ORIGINS: origin },
     });

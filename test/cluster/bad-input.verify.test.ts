@@ -17,7 +17,7 @@ import {
 } from '@kvstore/contract';
 import { encodeUtf8, SeededRandom } from '@kvstore/std';
 import { eventually, NatsServer } from '@kvstore/testing';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { Cluster, killLeftoverClusters } from '../support/cluster.ts';
 import { Counter } from '../support/workloads/counter.ts';
 import { forgedFrame } from '../support/bus/forged-frame.ts';
 import { ADMIN, becomeAdmin } from '../support/bus/nats-admin.ts';
@@ -33,13 +33,13 @@ import { temporaryDirectory } from '../support/temporary-directory.ts';
 let directory: ReturnType<typeof temporaryDirectory>;
 /** The data directory of the foreign processes. */
 let elsewhere: ReturnType<typeof temporaryDirectory>;
-let cluster: ClusterProcess;
+let cluster: Cluster;
 let admin: NatsBus;
 let counter: Counter;
 
 beforeAll(async () => {
   directory = temporaryDirectory();
-  cluster = await ClusterProcess.start({ dataDir: directory.path, args: ['--no-restart'] });
+  cluster = await Cluster.start({ dataDir: directory.path, args: ['--no-restart'] });
   admin = await becomeAdmin(cluster, directory.path);
   counter = new Counter(cluster);
   await counter.advance();

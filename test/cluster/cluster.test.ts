@@ -4,14 +4,14 @@
  */
 import { existsSync, statSync, truncateSync } from 'node:fs';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess } from '../support/cluster-process.ts';
+import { Cluster } from '../support/cluster.ts';
 import { Counter } from '../support/workloads/counter.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const directory = directoryForEachTest();
 
 test('eight processes lose nothing and apply nothing twice, whichever of them is killed', async () => {
-  const cluster = await ClusterProcess.start({
+  const cluster = await Cluster.start({
     dataDir: directory.path,
     args: ['--no-restart'],
   });
@@ -49,7 +49,7 @@ test('eight processes lose nothing and apply nothing twice, whichever of them is
 });
 
 test('the logs of running processes are rotated, and logging continues in the new files', async () => {
-  const cluster = await ClusterProcess.start({
+  const cluster = await Cluster.start({
     dataDir: directory.path,
     args: ['--layout', 'nodes', '--nodes', '1', '--nats', '1', '--no-restart'],
   });

@@ -1,12 +1,12 @@
 /** A gateway joins a cluster that serves, and leaves it without a failed request: by the command line of a user. */
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess } from '../support/cluster-process.ts';
+import { Cluster } from '../support/cluster.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const directory = directoryForEachTest();
 
 test('a gateway joins a running cluster, and leaves it gracefully', async () => {
-  const cluster = await ClusterProcess.start({ dataDir: directory.path, args: ['--nodes', '1'] });
+  const cluster = await Cluster.start({ dataDir: directory.path, args: ['--nodes', '1'] });
   const added = await cluster.command('add', 'gateway');
   expect(added).toMatchObject({ code: 0, output: expect.stringContaining('gateway-2 is ready') });
   const [first, second] = cluster.http as [string, string];
@@ -33,7 +33,7 @@ test('a gateway joins a running cluster, and leaves it gracefully', async () => 
 });
 
 test('a gateway that is stopped finishes the writes in progress', async () => {
-  const cluster = await ClusterProcess.start({ dataDir: directory.path, args: ['--nodes', '1'] });
+  const cluster = await Cluster.start({ dataDir: directory.path, args: ['--nodes', '1'] });
   const [consensus] = cluster.names('consensus') as [string];
   cluster.signal(consensus, 'SIGSTOP');
   const written = fetch(`${cluster.http[0]}/api/v1/keys/a`, { method: 'PUT', body: '1' });

@@ -2,7 +2,7 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess } from '../support/cluster-process.ts';
+import { Cluster } from '../support/cluster.ts';
 import { fillDisk, mountTmpfs } from '../support/host/tmpfs.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
@@ -14,7 +14,7 @@ test.each(['nodes', 'services'])(
   async (layout) => {
     const dataDir = join(directory.path, 'data');
     const args = ['--layout', layout, '--nodes', '1', '--nats', '3'];
-    const cluster = await ClusterProcess.start({ dataDir, args });
+    const cluster = await Cluster.start({ dataDir, args });
     const rest = `${cluster.http[0]}/api/v1`;
     const servers = cluster.names('nats');
     const warnings = async (): Promise<string> => {

@@ -1,6 +1,6 @@
 /** A cluster whose consensus processes have direct links: what they take over from NATS, and what happens without them. */
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
+import { Cluster, EACH_LAYOUT } from '../support/cluster.ts';
 import { Counter } from '../support/workloads/counter.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
@@ -9,7 +9,7 @@ const SENT = 'kvstore_raft_messages_sent_total';
 const directory = directoryForEachTest();
 
 /** Writes until the leader reaches both others directly. */
-async function untilLinked(cluster: ClusterProcess, counter: Counter): Promise<string> {
+async function untilLinked(cluster: Cluster, counter: Counter): Promise<string> {
   let leader = '';
   await eventually('the leader has its links', async () => {
     await counter.advance(1);
@@ -22,7 +22,7 @@ async function untilLinked(cluster: ClusterProcess, counter: Counter): Promise<s
 test.each(EACH_LAYOUT)(
   '%s: entries take the links, and a dead leader or nats-server costs no write',
   async (_layout, flags) => {
-    const cluster = await ClusterProcess.start({
+    const cluster = await Cluster.start({
       dataDir: directory.path,
       args: ['--no-restart', '--nats', '1', ...flags],
       env: { KVSTORE_LINK_PORT: '0' },
@@ -53,7 +53,7 @@ test.each(EACH_LAYOUT)(
 test.each(EACH_LAYOUT)(
   '%s: with --tls, links use TLS with the certificates of the processes',
   async (_layout, flags) => {
-    const cluster = ClusterProcess.launch({
+    const cluster = Cluster.launch({
       dataDir: directory.path,
       args: ['--tls', '--nats', '1', ...flags],
       env: { KVSTORE_LINK_PORT: '0' },

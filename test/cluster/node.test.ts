@@ -2,7 +2,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { networkInterfaces } from 'node:os';
 import { eventually } from '@kvstore/testing';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
 
 interface Problem {
@@ -30,10 +30,10 @@ interface Status {
 
 describe('one durable node', () => {
   const directory = directoryForAllTests();
-  let node: NodeProcess;
+  let node: Member;
 
   beforeAll(async () => {
-    node = await NodeProcess.start({ dataDir: directory.path });
+    node = await Member.start({ dataDir: directory.path });
   });
 
   const status = async (): Promise<Status> =>
@@ -60,7 +60,7 @@ describe('one durable node', () => {
       const head = await fetch(node.url(key), { method: 'HEAD' });
       expect([head.status, head.headers.get('content-length')]).toEqual([200, '300000']);
       await node.kill();
-      node = await NodeProcess.start({ dataDir: directory.path });
+      node = await Member.start({ dataDir: directory.path });
     }
 
     expect((await fetch(node.url(key), { method: 'DELETE' })).status).toBe(204);
@@ -74,7 +74,7 @@ describe('one durable node', () => {
     const before = await status();
     expect(before.groups[0]?.leader).toBe('node-1');
     expect(await node.stop()).toBe(0);
-    node = await NodeProcess.start({ dataDir: directory.path });
+    node = await Member.start({ dataDir: directory.path });
     const after = await status();
     const member = after.groups[0]!.members[0]!;
     expect(after.cluster_id).toBe(before.cluster_id);
@@ -95,7 +95,7 @@ describe('one durable node', () => {
     expect(await node.stop()).toBe(0);
     const stopping = { status: 503, detail: 'the gateway is stopping' };
     expect(await Promise.all(answers)).toMatchObject([stopping, stopping]);
-    node = await NodeProcess.start({ dataDir: directory.path });
+    node = await Member.start({ dataDir: directory.path });
   });
 
   test('is not ready after SIGUSR2, and still serves', async () => {
@@ -104,7 +104,7 @@ describe('one durable node', () => {
     await eventually('the node is not ready', isLeaving);
     expect((await fetch(node.url('a'), { method: 'PUT', body: 'one' })).ok).toBe(true);
     expect(await node.stop()).toBe(0);
-    node = await NodeProcess.start({ dataDir: directory.path });
+    node = await Member.start({ dataDir: directory.path });
   });
 
   test('a deleted and re-created key is never overwritten under its old ETag, also after a kill', async () => {
@@ -114,7 +114,7 @@ describe('one durable node', () => {
     const again = await fetch(node.url('a'), { method: 'PUT', body: 'two' });
     expect((await again.json()) as object).toMatchObject({ version: 1 });
     await node.kill();
-    node = await NodeProcess.start({ dataDir: directory.path });
+    node = await Member.start({ dataDir: directory.path });
     const stale = await fetch(node.url('a'), {
       method: 'PUT',
       headers: { 'if-match': old },
@@ -139,7 +139,7 @@ describe('one durable node', () => {
       });
     const first = (await (await write()).json()) as { readonly revision: number };
     await node.kill();
-    node = await NodeProcess.start({ dataDir: directory.path });
+    node = await Member.start({ dataDir: directory.path });
     expect(await (await write()).json()).toEqual(first);
     expect((await fetch(node.url('counter'))).headers.get('kv-version')).toBe('1');
   });
@@ -183,7 +183,7 @@ describe('one durable node', () => {
     for (const host of ['::1', '[::1]', '::']) {
       await node.stop();
       const args = ['--host', host, '--isolated-network', 'true'];
-      node = await NodeProcess.start({ dataDir: directory.path, args });
+      node = await Member.start({ dataDir: directory.path, args });
       expect(node.rest).toBe(`http://[${host === '::' ? '::' : '::1'}]:${new URL(node.rest).port}`);
       const [, url] = /(http:[^\s"']+)/.exec(node.output.split('try ')[1] ?? '') ?? [];
       expect((await fetch(url as string, { method: 'PUT', body: 'x' })).ok).toBe(true);

@@ -5,9 +5,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, longTest, some } from '@kvstore/testing';
-import { ClusterProcess } from '../support/cluster-process.ts';
+import { Cluster } from '../support/cluster.ts';
 import { Counter } from '../support/workloads/counter.ts';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 import { optionalFeatures, useOptionalFeatures } from '../support/clusters/optional-features.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
@@ -23,7 +23,7 @@ const BUSES = [
 test.each(some(BUSES, 1))(
   '%s: nothing is lost or applied twice, whichever node is killed',
   async (_, nats) => {
-    const cluster = await ClusterProcess.start({
+    const cluster = await Cluster.start({
       dataDir: directory.path,
       args: [...NODES, '--no-restart', '--nats', String(nats)],
     });
@@ -47,7 +47,7 @@ test.each(some(BUSES, 1))(
 longTest()(
   'a node serves every metric of the processes that it stands for, each once',
   async () => {
-    const cluster = await ClusterProcess.start({
+    const cluster = await Cluster.start({
       dataDir: join(directory.path, 'data'),
       args: [...NODES, '--nodes', '1', '--nats', '1'],
       env: await optionalFeatures(directory.path),
@@ -84,7 +84,7 @@ longTest()(
 longTest()('one data directory serves both layouts', async () => {
   const { path: dataDir } = directory;
   for (const [round, args] of [[], NODES, []].entries()) {
-    const cluster = await ClusterProcess.start({ dataDir, args });
+    const cluster = await Cluster.start({ dataDir, args });
     const [http] = cluster.http as readonly [string];
     for (let before = 0; before < round; before++) {
       const answer = await fetch(`${http}/api/v1/keys/round-${before}`);
@@ -97,7 +97,7 @@ longTest()('one data directory serves both layouts', async () => {
 });
 
 test('nodes come and go, each with its gateway', async () => {
-  const cluster = await ClusterProcess.start({ dataDir: directory.path, args: NODES });
+  const cluster = await Cluster.start({ dataDir: directory.path, args: NODES });
   const [first] = cluster.http as readonly [string];
   await fetch(`${first}/api/v1/keys/a`, { method: 'PUT', body: '1' });
   expect(await cluster.command('add')).toMatchObject({

@@ -2,7 +2,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 import { storeForTests } from '../support/store.ts';
 
 const LINUX_ONLY = /['`]\/(proc|sys)\b|'(linux|prlimit)'|\b(constrained|available)Memory\(/;

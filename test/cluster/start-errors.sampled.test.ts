@@ -5,7 +5,7 @@ import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { eventually, longTest } from '@kvstore/testing';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { mountTmpfs } from '../support/host/tmpfs.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
@@ -15,7 +15,7 @@ describe('a node that cannot start', () => {
   const refusal = async (
     options: { readonly env?: Record<string, string>; readonly args?: readonly string[] } = {},
   ): Promise<string> => {
-    const { code, output } = await NodeProcess.startFails({ dataDir: directory.path, ...options });
+    const { code, output } = await Member.startFails({ dataDir: directory.path, ...options });
     expect(code).toBe(1);
     const lines = output.trim().split('\n');
     expect(lines).toHaveLength(1);
@@ -70,7 +70,7 @@ describe('a node that cannot start', () => {
   });
 
   longTest()('because only its segments cannot be written to says so', async () => {
-    const node = await NodeProcess.start({ dataDir: directory.path });
+    const node = await Member.start({ dataDir: directory.path });
     await node.kill();
     const segments = join(directory.path, 'data/standalone/storage/g0/segments');
     const { unmount } = mountTmpfs(segments, 'ro,size=1m');
@@ -86,7 +86,7 @@ describe('a node that cannot start', () => {
   longTest()(
     'because the data directory is in use, of another cluster or without its log says so',
     async () => {
-      const node = await NodeProcess.start({ dataDir: directory.path });
+      const node = await Member.start({ dataDir: directory.path });
       expect(await refusal()).toContain('DATA_DIR_IN_USE');
       expect((await fetch(node.url('a'), { method: 'PUT', body: 'x' })).status).toBe(201);
       expect(await node.stop()).toBe(0);
@@ -103,7 +103,7 @@ describe('a node that cannot start', () => {
 
   longTest()('because its storage is gone, and the log was cut, says what is missing', async () => {
     const env = { KVSTORE_MEMTABLE_SIZE: '1MB', KVSTORE_LOG_RESERVE: '1MB' };
-    const node = await NodeProcess.start({ dataDir: directory.path, env });
+    const node = await Member.start({ dataDir: directory.path, env });
     const body = Buffer.alloc(300_000, 1);
     await eventually(
       'the log is cut',

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { ENGINE_TEST_MS, uniqueName, until, useEngine } from './engine.ts';
 

@@ -1,7 +1,7 @@
 /** The Compose commands of the README and the tutorial, word for word: with the default project, image tag and ports. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 import { blocksOf, codeOf } from '../support/quick-start.ts';
 import { ENGINE_TEST_MS, until, usePrivateEngine } from './engine.ts';
 import { KEYS, Project } from './project.ts';

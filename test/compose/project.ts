@@ -3,7 +3,7 @@ import { type ChildProcessWithoutNullStreams, execFileSync, spawnSync } from 'no
 import { appendFileSync, cpSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePort, needs } from '@kvstore/testing';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 import { codeOf } from '../support/quick-start.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { type Engine, type Outcome, uniqueName, until } from './engine.ts';

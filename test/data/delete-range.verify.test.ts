@@ -3,7 +3,7 @@
  * completes it, reports the total count, and leaves alone what was written meanwhile.
  */
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
+import { Cluster, EACH_LAYOUT } from '../support/cluster.ts';
 import { manyKey, putMany } from '../support/workloads/many-keys.ts';
 import { NumberedWriters } from '../support/workloads/numbered-writers.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
@@ -17,7 +17,7 @@ test.each(EACH_LAYOUT)(
   `%s: ${KEYS} keys are deleted in steps of one revision, also when the leader is killed half-way`,
   async (_layout, flags) => {
     const args = ['--no-restart', ...flags];
-    const cluster = await ClusterProcess.start({ dataDir: directory.path, args });
+    const cluster = await Cluster.start({ dataDir: directory.path, args });
     const leader = await cluster.leader();
     const [gateway = ''] = cluster.httpWithout(leader);
     const api = `${gateway}/api/v1`;

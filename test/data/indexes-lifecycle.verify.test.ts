@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { indexRange, KvClient, type KvError } from '@kvstore/client';
 import { type Dice, eventually, forSeeds } from '@kvstore/testing';
 import { kvstore } from '../support/command-line.ts';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { startRegions } from '../support/clusters/regions.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
@@ -154,8 +154,8 @@ test('array indexes and case-insensitive indexes agree with a model through rest
       '--backup-folder',
       folder('backups'),
     );
-    const fromFiles = await NodeProcess.start({ dataDir: folder('files') });
-    const rebuilt = await NodeProcess.start({ dataDir: folder('empty'), env });
+    const fromFiles = await Member.start({ dataDir: folder('files') });
+    const rebuilt = await Member.start({ dataDir: folder('empty'), env });
     await run(rebuilt.rest, `backup restore --backup ${id}`);
     for (const node of [fromFiles, rebuilt]) {
       model.users = new Map(backedUp);

@@ -5,7 +5,7 @@
  */
 import { KvClient, KvError } from '@kvstore/client';
 import { Dice, eventually, runSeed } from '@kvstore/testing';
-import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
+import { Cluster, EACH_LAYOUT } from '../support/cluster.ts';
 import { putMany } from '../support/workloads/many-keys.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
@@ -41,7 +41,7 @@ test.each(EACH_LAYOUT)(
     const seed = runSeed();
     const env = { KVSTORE_MEMTABLE_SIZE: '1MB' };
     const args = ['--no-restart', ...layout];
-    const cluster = await ClusterProcess.start({ dataDir: directory.path, args, env });
+    const cluster = await Cluster.start({ dataDir: directory.path, args, env });
     await using kv = new KvClient(cluster.http, { timeout: '60s' });
     await putMany(cluster.http[0] ?? '', 'u/3/', FILLERS, () => '{}');
     const stateOf = async (name: Name) => (await kv.call('IndexGet', { name })).index;

@@ -1,5 +1,5 @@
 /** Values of 16 MiB through a real cluster, also while its leader dies. */
-import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
+import { Cluster, EACH_LAYOUT } from '../support/cluster.ts';
 import { largeValue, MIB, sumOf } from '../support/workloads/large-value.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
@@ -8,7 +8,7 @@ const directory = directoryForEachTest();
 test.each(EACH_LAYOUT)(
   '%s: a value of 16 MiB comes back byte for byte, across a leader change',
   async (_layout, flags) => {
-    const cluster = await ClusterProcess.start({
+    const cluster = await Cluster.start({
       dataDir: directory.path,
       args: ['--no-restart', ...flags],
     });

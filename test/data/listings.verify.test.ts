@@ -7,7 +7,7 @@ import { eventually } from '@kvstore/testing';
 import { GrpcTestClient } from '../../apps/gateway/test-support/grpc-client.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { ChangingKeys, type Listed, type ListedEntry } from '../support/workloads/changing-keys.ts';
-import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
+import { Cluster, EACH_LAYOUT } from '../support/cluster.ts';
 
 const KEYS = 100_000;
 const LIMIT = 1_000;
@@ -39,7 +39,7 @@ afterEach(() => {
 const directory = directoryForEachTest();
 
 /** The ways to request a page: REST and gRPC at each gateway. */
-function waysOf(cluster: ClusterProcess): readonly Ask[] {
+function waysOf(cluster: Cluster): readonly Ask[] {
   return cluster.http.flatMap((http, gateway): readonly Ask[] => {
     const client = new GrpcTestClient(Number(cluster.grpc[gateway]?.split(':')[1]));
     clients.push(client);
@@ -112,7 +112,7 @@ class Listing {
 }
 
 /** The storage that answers the first gateway. */
-async function homeOf(cluster: ClusterProcess): Promise<string> {
+async function homeOf(cluster: Cluster): Promise<string> {
   const reads = (): Promise<number[]> => {
     const storages = cluster.names('storage');
     return Promise.all(storages.map((name) => cluster.metric(name, 'kvstore_storage_reads_total')));
@@ -130,7 +130,7 @@ async function homeOf(cluster: ClusterProcess): Promise<string> {
 const ABLE_MS_MAX = 100_000;
 
 /** Waits until every gateway has a storage that answers, and knows that all processes support listings. */
-function untilListed(cluster: ClusterProcess): Promise<void> {
+function untilListed(cluster: Cluster): Promise<void> {
   const isListed = async (): Promise<boolean> => {
     const answers = await Promise.all(cluster.http.map((http) => fetch(`${http}/api/v1/keys`)));
     return answers.every(({ ok }) => ok);
@@ -142,7 +142,7 @@ test.each(EACH_LAYOUT)(
   `%s: pages of ${KEYS} keys that change are the keys of one revision, each once`,
   async (layout, flags) => {
     const args = ['--no-restart', ...flags];
-    const cluster = await ClusterProcess.start({ dataDir: directory.path, args });
+    const cluster = await Cluster.start({ dataDir: directory.path, args });
     await untilListed(cluster);
     // Not all gateways are used, because killing a node also kills its gateway.
     const ways = waysOf(cluster).slice(0, GATEWAYS_LEFT * 2);

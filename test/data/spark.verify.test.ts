@@ -8,7 +8,7 @@ import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 import { KvClient } from '@kvstore/client';
 import { Authority, withOpenssl } from '../support/certificates.ts';
-import { NodeProcess, root } from '../support/node-process.ts';
+import { Member, root } from '../support/member.ts';
 import { pythonWith } from '../support/peers/python.ts';
 import { blocksOf } from '../support/quick-start.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
@@ -67,7 +67,7 @@ async function startSecureNode(): Promise<Readonly<Record<string, string>>> {
   const authority = new Authority(dataDir, 'ca');
   const server = authority.issue('server', { name: 'localhost', names: 'IP:127.0.0.1' });
   const client = authority.issue('client', { name: 'spark', use: 'clientAuth' });
-  const plain = await NodeProcess.start({ dataDir, env: { KVSTORE_AUTH_TOKEN_FILE: tokenFile } });
+  const plain = await Member.start({ dataDir, env: { KVSTORE_AUTH_TOKEN_FILE: tokenFile } });
   const kv = new KvClient(plain.rest, { token: TOKEN, timeout: '60s' });
   await kv.call('RoleSet', { role: 'jobs', permissions: ['kvstore:write'] });
   await kv.call('UserSet', { username: 'ann', roles: ['jobs'], password: 'correct horse battery' });
@@ -79,7 +79,7 @@ async function startSecureNode(): Promise<Readonly<Record<string, string>>> {
     KVSTORE_TLS_CA_FILE: authority.caFile,
     KVSTORE_TLS_CLIENT_AUTH: 'require_and_verify_client_cert',
   };
-  const { rest } = await NodeProcess.start({ dataDir, env });
+  const { rest } = await Member.start({ dataDir, env });
   return {
     endpoints: rest,
     ca_file: authority.caFile,
@@ -91,7 +91,7 @@ async function startSecureNode(): Promise<Readonly<Record<string, string>>> {
 withSpark(
   'Spark reads one revision, writes, and streams over restarts (needs pyspark, Java and openssl)',
   async () => {
-    const node = await NodeProcess.start({
+    const node = await Member.start({
       dataDir: directory.path,
       env: { KVSTORE_ETCD_PORT: '0' },
     });
@@ -110,7 +110,7 @@ withSpark(
 withSpark(
   'the programs of the manual print what it says (needs pyspark and Java)',
   async () => {
-    const node = await NodeProcess.start({ dataDir: directory.path });
+    const node = await Member.start({ dataDir: directory.path });
     const read = (page: string) => blocksOf(readFileSync(join(root, page), 'utf8'));
     const blocks = [
       ...read('docs/build/analytics.md').filter(({ heading }) => heading === 'Spark'),

@@ -7,7 +7,7 @@ import { type Config, loadConfig } from '@kvstore/config';
 import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { longTest, some } from '@kvstore/testing';
 import { plainManifests } from '../../scripts/manifests.ts';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 import { hasHelm, render } from './chart.ts';
 import { type Manifest, parseManifests } from './manifests.ts';
 import { typeErrors } from './type-errors.ts';

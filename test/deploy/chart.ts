@@ -2,7 +2,7 @@
 import { execFile, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 
 export const CHART = join(root, 'deploy/helm/kvstore');
 

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 import { CHART } from './chart.ts';
 import { hasControlPlane, NEEDS } from './control-plane.ts';
 import { TestKubernetes } from './test-kubernetes.ts';

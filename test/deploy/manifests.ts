@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 
 export interface Manifest {
   readonly apiVersion: string;

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { KvClient, type KvClientOptions } from '@kvstore/client';
 import type { KvStoreCluster } from '../../apps/operator/src/status.ts';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 import { NumberedWriters } from '../support/workloads/numbered-writers.ts';
 import { CHART } from './chart.ts';
 import type { Files, PodProcess } from './pods.ts';

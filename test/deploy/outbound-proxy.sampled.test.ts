@@ -10,7 +10,7 @@ import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { Authority, withOpenssl } from '../support/certificates.ts';
 import { CLOSED_RESOLVER } from '../support/host/closed-resolver.ts';
 import { startForwardProxy } from '../support/peers/forward-proxy.ts';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
+import { killLeftovers, Member } from '../support/member.ts';
 import { startGrpcReceiver, startReceiver } from '../support/peers/otlp-receiver.ts';
 import { codeOf } from '../support/quick-start.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
@@ -43,9 +43,9 @@ function configureAsInTheManual(more = ''): void {
   file('kvstore.yaml', block + more);
 }
 
-function start(env: Readonly<Record<string, string>>): Promise<NodeProcess> {
+function start(env: Readonly<Record<string, string>>): Promise<Member> {
   const common = { NODE_OPTIONS: CLOSED_RESOLVER, OTEL_BSP_SCHEDULE_DELAY: '10' };
-  return NodeProcess.start({ dataDir: directory.path, env: { ...common, ...env } });
+  return Member.start({ dataDir: directory.path, env: { ...common, ...env } });
 }
 
 /** Serves all of `SERVICES`, behind a firewall that refuses requests without a `User-Agent`. */
@@ -163,7 +163,7 @@ longTest()('the variables choose no proxy, and cause a warning', async () => {
 
 longTest()('a password in the address of the proxy is refused, and not shown', async () => {
   const args = ['--outbound-proxy', proxy.url.replace('//', '//ann:hidden@')];
-  const { output } = await NodeProcess.startFails({ dataDir: directory.path, args });
+  const { output } = await Member.startFails({ dataDir: directory.path, args });
   expect(output).toContain('outbound_proxy_password');
   expect(output).not.toContain('hidden');
 });

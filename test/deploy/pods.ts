@@ -12,7 +12,7 @@ import { promisify } from 'node:util';
 import type { Container, Pod } from 'kubernetes-types/core/v1.js';
 import { Authority } from '@kvstore/tls/authority';
 import { needsLinux } from '@kvstore/testing';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 
 export type Files = Readonly<Record<string, string>>;
 /** A claim is a folder that outlives its pods. */

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { NEWEST_LEVEL, NEWEST_RELEASE, releasedPackage } from '../releases/fixtures.ts';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 import { NumberedWriters } from '../support/workloads/numbered-writers.ts';
 import { CHART } from './chart.ts';
 import { hasControlPlane, NEEDS } from './control-plane.ts';

@@ -4,7 +4,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { CLI_MAIN } from '../support/command-line.ts';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { startRegions } from '../support/clusters/regions.ts';
 import { webhookReceiver } from '../support/peers/sink-receiver.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
@@ -28,12 +28,12 @@ function folder(name: string): string {
   return join(directory.path, name);
 }
 
-function kvstore(node: NodeProcess | undefined, line: string, input?: string): Promise<string> {
+function kvstore(node: Member | undefined, line: string, input?: string): Promise<string> {
   const words = [...line.split(' '), ...(node ? ['--endpoints', node.rest] : [])];
   return new Program(directory.path, [process.execPath, CLI_MAIN, ...words]).result(input);
 }
 
-async function call({ etcd }: NodeProcess, route: string, request: object): Promise<Answer> {
+async function call({ etcd }: Member, route: string, request: object): Promise<Answer> {
   const answer = await fetch(`${etcd}/v3/${route}`, {
     method: 'POST',
     body: JSON.stringify(request),
@@ -43,7 +43,7 @@ async function call({ etcd }: NodeProcess, route: string, request: object): Prom
 }
 
 /** Each key with a digest of its value. */
-async function contentOf(node: NodeProcess, which: 'all' | 'unleased' = 'all'): Promise<string[]> {
+async function contentOf(node: Member, which: 'all' | 'unleased' = 'all'): Promise<string[]> {
   const { kvs = [] } = await call(node, 'kv/range', ALL);
   return kvs
     .filter(({ lease }) => which === 'all' || lease === undefined)
@@ -53,7 +53,7 @@ async function contentOf(node: NodeProcess, which: 'all' | 'unleased' = 'all'): 
 }
 
 /** Leaves 8 keys that begin with `prefix`, in Latin-1, and 2 more that have `lease`. */
-async function write(node: NodeProcess, prefix: string, lease?: string): Promise<void> {
+async function write(node: Member, prefix: string, lease?: string): Promise<void> {
   const put = (key: string, bytes: number, more = {}) => ({
     request_put: { key: btoa(prefix + key), value: randomBytes(bytes).toString('base64'), ...more },
   });
@@ -84,7 +84,7 @@ async function write(node: NodeProcess, prefix: string, lease?: string): Promise
 
 test('both kinds of restore bring back the keys of a time, and refuse the old revisions', async () => {
   const backups = { ...env, KVSTORE_BACKUP_FOLDER: folder('backups') };
-  const node = await NodeProcess.start({ dataDir: folder('old'), env: backups });
+  const node = await Member.start({ dataDir: folder('old'), env: backups });
   await write(node, '\xfe', LEASE);
   await kvstore(node, 'backup now');
   await write(node, '\xff', '5000000');
@@ -96,7 +96,7 @@ test('both kinds of restore bring back the keys of a time, and refuse the old re
   await kvstore(node, 'backup now');
 
   await kvstore(undefined, `restore --data-dir new/data --backup-folder backups --time ${time}`);
-  const restored = await NodeProcess.start({ dataDir: folder('new'), env });
+  const restored = await Member.start({ dataDir: folder('new'), env });
   expect(await contentOf(restored)).toEqual(expected);
   await expect(call(restored, 'kv/range', { ...ALL, revision })).rejects.toThrow('compacted');
   await write(restored, '\xfe', LEASE);
@@ -108,7 +108,7 @@ test('both kinds of restore bring back the keys of a time, and refuse the old re
 
 async function twoRegions() {
   const regions = await startRegions(directory.path, [{ env }, { env }]);
-  return regions.map(({ process }) => process) as [NodeProcess, NodeProcess];
+  return regions.map(({ process }) => process) as [Member, Member];
 }
 
 test('a standby gets all keys without a lease, by its copy and by the changes after it', async () => {
@@ -139,7 +139,7 @@ test('the events of a sink lead to the same keys', async () => {
   const receiver = await webhookReceiver(directory.path);
   try {
     const KVSTORE_SINK_DESTINATIONS = JSON.stringify([{ name: 'out', ...receiver.destination }]);
-    const node = await NodeProcess.start({
+    const node = await Member.start({
       dataDir: folder('node'),
       env: { ...env, KVSTORE_SINK_DESTINATIONS },
     });
@@ -169,7 +169,7 @@ test('the events of a sink lead to the same keys', async () => {
 });
 
 test('an export is imported with the same values, and fails at a key that is not UTF-8', async () => {
-  const node = await NodeProcess.start({ dataDir: folder('node'), env });
+  const node = await Member.start({ dataDir: folder('node'), env });
   await write(node, 'text/');
   const expected = await contentOf(node);
   const file = await kvstore(node, 'export -n etcd');

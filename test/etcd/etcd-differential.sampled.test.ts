@@ -9,7 +9,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { amount, type Dice, eventually, forSeeds, freePort } from '@kvstore/testing';
 import { type EtcdAnswer, EtcdClient } from '../../apps/gateway/test-support/etcd-client.ts';
 import { EtcdRequests } from '../support/workloads/etcd-requests.ts';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const ETCD = process.env['ETCD_BIN'] ?? 'etcd';
@@ -26,7 +26,7 @@ const directory = directoryForEachTest();
 (hasEtcd ? test : test.skip)(
   'random requests give the responses, errors and events of etcd 3.5',
   async () => {
-    const node = await NodeProcess.start({ dataDir: directory.path, args: ['--etcd-port', '0'] });
+    const node = await Member.start({ dataDir: directory.path, args: ['--etcd-port', '0'] });
     const url = `http://127.0.0.1:${await freePort()}`;
     const args = [
       '--data-dir',

@@ -6,7 +6,7 @@ import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { EtcdClient } from '../../apps/gateway/test-support/etcd-client.ts';
 import { Authority, type Issued, withOpenssl } from '../support/certificates.ts';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { WitnessedRegions } from '../support/clusters/witnessed-regions.ts';
 
@@ -17,8 +17,7 @@ afterEach(() => {
 });
 
 const PORT = { KVSTORE_ETCD_PORT: '0' };
-const start = (env = {}) =>
-  NodeProcess.start({ dataDir: directory.path, env: { ...PORT, ...env } });
+const start = (env = {}) => Member.start({ dataDir: directory.path, env: { ...PORT, ...env } });
 const kv = (key: string, value = 'v') => ({ key: btoa(key), value: btoa(value) });
 const EVERYTHING = { key: btoa('\0'), range_end: btoa('\0') };
 
@@ -144,8 +143,8 @@ test('a standby takes no writes, and a primary that is cut off serves nothing', 
   const primary = await sites.untilProtected();
   const standby = sites.other(primary);
   const [atPrimary, atStandby] = [
-    connect((primary.process as NodeProcess).etcd),
-    connect((standby.process as NodeProcess).etcd),
+    connect((primary.process as Member).etcd),
+    connect((standby.process as Member).etcd),
   ];
   expect(await atPrimary.call('Put', kv('a'))).toHaveProperty('header');
   await standby.catchUp();

@@ -9,7 +9,7 @@
  * The lines of test/signals name faults, too.
  */
 import type { Layout } from '../../apps/supervisor/src/cli/arguments.ts';
-import type { ClusterProcess } from '../support/cluster-process.ts';
+import type { Cluster } from '../support/cluster.ts';
 import type { Need, FaultSite } from './site.ts';
 
 export interface Fault {
@@ -28,7 +28,7 @@ export interface Fault {
 }
 
 /** Chooses processes by name. Where several would do, `turn` cycles through them. */
-export type Victims = (cluster: ClusterProcess, turn: number) => Promise<readonly string[]>;
+export type Victims = (cluster: Cluster, turn: number) => Promise<readonly string[]>;
 
 /** Resolves when the fault is in force, with its repair. A fault that passes by itself has none. */
 export type Injector = (target: Target) => Promise<Repair | void>;
@@ -37,7 +37,7 @@ export type Repair = () => Promise<unknown>;
 
 export interface Target {
   readonly site: FaultSite;
-  readonly cluster: ClusterProcess;
+  readonly cluster: Cluster;
   readonly victims: readonly string[];
   readonly seed: number;
   /** Records a step, such as a signal, for the report of a chaos trial. */

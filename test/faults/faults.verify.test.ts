@@ -8,7 +8,7 @@ import { faults } from './catalogue.ts';
 import { type Fault, targetOf, withFault } from './fault.ts';
 import { groupedBySetup, SharedSite } from './shared-site.ts';
 import type { Setup } from './site.ts';
-import { type ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { type Cluster, killLeftoverClusters } from '../support/cluster.ts';
 
 /**
  * Log lines to ignore: those caused by a busy machine, and those that continue for seconds after an
@@ -49,7 +49,7 @@ interface Line {
 }
 
 /** Returns a function that reads the log lines written from now on. */
-function fromNow(cluster: ClusterProcess): (logs: Logs) => readonly (readonly Line[])[] {
+function fromNow(cluster: Cluster): (logs: Logs) => readonly (readonly Line[])[] {
   const written = new Map(
     cluster.file.processes.map(({ name }) => [name, cluster.log(name).length]),
   );
@@ -76,7 +76,7 @@ function patternOf(line: string): RegExp {
 }
 
 /** Waits until all members take part and have the same data, and the archive of the log has it too. */
-async function untilWhole(cluster: ClusterProcess): Promise<void> {
+async function untilWhole(cluster: Cluster): Promise<void> {
   await eventually('the leader hears every process', async () => {
     const silent = await cluster.metric(await cluster.leader(), 'kvstore_raft_member_silent');
     return silent === 0;

@@ -1,7 +1,7 @@
 /** A cluster that faults are injected into, with all that they need around it, in a temporary directory. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { type ClusterOptions, ClusterProcess } from '../support/cluster-process.ts';
+import { type ClusterOptions, Cluster } from '../support/cluster.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { preloaded, type PreloadedModule } from './preloaded/preloaded.ts';
 
@@ -40,7 +40,7 @@ export class FaultSite {
   readonly #stopSteps: (() => unknown)[] = [];
   readonly folder: string;
   readonly clientVariables: Record<string, string> = {};
-  #cluster: ClusterProcess | undefined;
+  #cluster: Cluster | undefined;
   #options: ClusterOptions | undefined;
 
   private constructor(setup: Setup) {
@@ -62,7 +62,7 @@ export class FaultSite {
     }
   }
 
-  get cluster(): ClusterProcess {
+  get cluster(): Cluster {
     if (this.#cluster === undefined) throw new Error('the site has stopped');
     return this.#cluster;
   }
@@ -80,7 +80,7 @@ export class FaultSite {
   /** Stops the cluster, and spawns it again on its data, with this script as the supervisor. */
   async relaunch(main: string): Promise<void> {
     await this.cluster.stop();
-    this.#cluster = ClusterProcess.launch({ ...(this.#options as ClusterOptions), main });
+    this.#cluster = Cluster.launch({ ...(this.#options as ClusterOptions), main });
   }
 
   /** Ends the cluster and what was started for it, and removes their data. */
@@ -113,6 +113,6 @@ export class FaultSite {
     for (const need of this.#setup.needs ?? []) this.#provided.set(need, await need(preparation));
     if (modules.length > 0) Object.assign(env, preloaded(folder, ...modules));
     this.#options = { dataDir, args, env, launcher, main: this.#setup.main };
-    this.#cluster = ClusterProcess.launch(this.#options);
+    this.#cluster = Cluster.launch(this.#options);
   }
 }

@@ -1,6 +1,6 @@
 /** Tests how a real node tells a slow log entry from a hang. */
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess } from '../support/cluster-process.ts';
+import { Cluster } from '../support/cluster.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { preloaded } from './preloaded/preloaded.ts';
 
@@ -8,10 +8,10 @@ const WAIT_MS = 120_000;
 const TEST_MS = 300_000;
 
 const directory = temporaryDirectory();
-let cluster: ClusterProcess;
+let cluster: Cluster;
 
 beforeAll(async () => {
-  cluster = await ClusterProcess.start({
+  cluster = await Cluster.start({
     dataDir: directory.path,
     args: ['--layout', 'nodes', '--no-restart'],
     env: preloaded(directory.path, 'slow-values'),

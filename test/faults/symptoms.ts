@@ -1,5 +1,5 @@
 /** Logs and metrics in which a fault shows. One definition gives both the words of the manual and the check. */
-import type { ClusterProcess } from '../support/cluster-process.ts';
+import type { Cluster } from '../support/cluster.ts';
 import type { Log, Metric, Observers, Target } from './fault.ts';
 import { followers } from './victims.ts';
 
@@ -67,7 +67,7 @@ export function followerLeads(title = '`kvstore_leader_elections_total` grows'):
 
 /** A process that does not run, or lacks the metric, counts as 0. */
 export async function sumOf(
-  cluster: ClusterProcess,
+  cluster: Cluster,
   names: readonly string[],
   metric: string,
   label = '',

@@ -1,5 +1,5 @@
 /** A cluster of three members, with a memory cgroup for each process. */
-import { ClusterProcess, type Layout } from '../support/cluster-process.ts';
+import { Cluster, type Layout } from '../support/cluster.ts';
 import type { MemoryCgroup } from '../support/host/memory-cgroup.ts';
 import { type Addresses, type CappedStore, cgroupOf, LOG_TAIL_CHARS } from './capped-store.ts';
 
@@ -17,13 +17,13 @@ export interface CappedClusterOptions {
 export class CappedCluster implements CappedStore {
   /** The cgroups by process name. */
   readonly #groups: ReadonlyMap<string, MemoryCgroup>;
-  readonly #cluster: ClusterProcess;
+  readonly #cluster: Cluster;
 
   constructor(limitMib: number, { dataDir, layout, main }: CappedClusterOptions) {
     const names = APPS.flatMap((app) => [1, 2, 3].map((number) => `${app}-${number}`));
     this.#groups = new Map(names.map((name) => [name, cgroupOf(limitMib)]));
     const launchers = [...this.#groups].map(([name, { launcher }]) => [name, launcher] as const);
-    this.#cluster = ClusterProcess.launch({
+    this.#cluster = Cluster.launch({
       dataDir,
       main,
       args: ['--layout', layout, '--no-restart', '--etcd-port', '0'],

@@ -1,7 +1,7 @@
 /** A store whose processes each run in a memory cgroup, where the kernel kills one that needs more. */
 import { needs } from '@kvstore/testing';
 import { MemoryCgroup } from '../support/host/memory-cgroup.ts';
-import { type NodeOptions, NodeProcess } from '../support/node-process.ts';
+import { type MemberOptions, Member } from '../support/member.ts';
 
 export interface Addresses {
   readonly rest: string;
@@ -26,13 +26,13 @@ export function cgroupOf(limitMib: number): MemoryCgroup {
   return group;
 }
 
-type CappedNodeOptions = NodeOptions & Required<Pick<NodeOptions, 'program'>>;
+type CappedNodeOptions = MemberOptions & Required<Pick<MemberOptions, 'program'>>;
 
 export class CappedNode implements CappedStore {
   readonly deaths: string[] = [];
   readonly #group: MemoryCgroup;
   readonly #options: CappedNodeOptions;
-  #process: NodeProcess | undefined;
+  #process: Member | undefined;
 
   constructor(limitMib: number, options: CappedNodeOptions) {
     this.#group = cgroupOf(limitMib);
@@ -59,7 +59,7 @@ export class CappedNode implements CappedStore {
 
   async start(): Promise<void> {
     const { dataDir, env, program } = this.#options;
-    const node = await NodeProcess.start({
+    const node = await Member.start({
       dataDir,
       env: { KVSTORE_ETCD_PORT: '0', KVSTORE_ETCD_NAMESPACE: 'default', ...env },
       program: [...this.#group.launcher, ...program],

@@ -22,7 +22,7 @@ import {
 } from '@kvstore/features/etcd/api';
 import { errorDetails } from '../../apps/gateway/test-support/grpc-client.ts';
 import { loadProto } from '../../apps/gateway/test-support/service-definition.ts';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 import type { Addresses } from './capped-store.ts';
 import { graphqlRequest } from './graphql-request.ts';
 import { type HttpRequest, sendHttp } from './http-request.ts';

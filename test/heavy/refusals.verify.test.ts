@@ -1,6 +1,6 @@
 /** A batch of refused puts that took all members of 0.4.0 down. `visited-rows` bounds its work. */
 import { join } from 'node:path';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 import { CappedCluster } from './capped-cluster.ts';
 import { PREFIX, times } from './contents.ts';
 import { Stage } from './stage.ts';

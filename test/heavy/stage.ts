@@ -1,6 +1,6 @@
 /** Starts what a test needs, and ends all of it after the test. */
 import { join } from 'node:path';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { CappedNode, type CappedStore } from './capped-store.ts';
 import { Trial } from './trial.ts';

@@ -11,13 +11,13 @@ import {
 import { KvClient } from '@kvstore/client';
 import { freePort } from '@kvstore/testing';
 import { CLI_MAIN } from '../support/command-line.ts';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
 
 type Fault = (incoming: IncomingMessage, response: ServerResponse) => void;
 
 const directory = directoryForAllTests();
-let node: NodeProcess;
+let node: Member;
 let kv: KvClient;
 let proxy: Server;
 let proxyPort: number;
@@ -25,7 +25,7 @@ let proxyPort: number;
 let faults: Fault[];
 
 beforeAll(async () => {
-  node = await NodeProcess.start({ dataDir: directory.path });
+  node = await Member.start({ dataDir: directory.path });
   kv = new KvClient(node.rest);
 });
 beforeEach(async () => {

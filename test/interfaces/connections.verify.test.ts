@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { connect, type Socket } from 'node:net';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
+import { killLeftovers, Member } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 /** What an HTTP/2 client begins with: the preface, and empty settings. */
@@ -13,7 +13,7 @@ const directory = temporaryDirectory();
 afterEach(() => killLeftovers());
 afterAll(() => directory.remove());
 
-const start = (...args: readonly string[]) => NodeProcess.start({ dataDir: directory.path, args });
+const start = (...args: readonly string[]) => Member.start({ dataDir: directory.path, args });
 
 /** `answer` is the first data received, or empty if the connection closed without any. */
 async function open(address: string, text: string) {

@@ -5,7 +5,7 @@ import { KvClient } from '@kvstore/client';
 import { eventually, longTest } from '@kvstore/testing';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
 import { ConsolePage } from '../support/console-page.ts';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
+import { killLeftovers, Member } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const describeInBrowser = browserPath === undefined ? describe.skip : describe;
@@ -40,7 +40,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
       KVSTORE_GUEST_ROLES: 'public',
       KVSTORE_GUEST_NAMESPACES: 'default',
     };
-    gateway = (await NodeProcess.start({ dataDir: join(directory.path, 'data'), env })).rest;
+    gateway = (await Member.start({ dataDir: join(directory.path, 'data'), env })).rest;
     await using owner = new KvClient(gateway, { token: TOKEN });
     const roles = {
       writer: ['kvstore:*', 'cluster:access'],

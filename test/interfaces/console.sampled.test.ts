@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { amount, eventually, longTest, some } from '@kvstore/testing';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { Cluster, killLeftoverClusters } from '../support/cluster.ts';
 import { ConsolePage } from '../support/console-page.ts';
 import { NumberedWriters } from '../support/workloads/numbered-writers.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
@@ -13,7 +13,7 @@ const describeInBrowser = browserPath === undefined ? describe.skip : describe;
 
 describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
   const directory = temporaryDirectory();
-  let cluster: ClusterProcess;
+  let cluster: Cluster;
   let gateway: string;
   let kv: KvClient;
   let browser: Browser;
@@ -23,7 +23,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     const backups = join(directory.path, 'backups');
     const copies = join(directory.path, 'copies');
     for (const folder of [backups, copies]) mkdirSync(folder);
-    cluster = await ClusterProcess.start({
+    cluster = await Cluster.start({
       dataDir: join(directory.path, 'data'),
       args: ['--no-restart', '--nodes', `${amount(1, 3)}`],
       env: { KVSTORE_BACKUP_FOLDER: backups, KVSTORE_BACKUP_COPY_FOLDER: copies },

@@ -8,7 +8,7 @@ import { amount, eventually, freePort, TcpProxy } from '@kvstore/testing';
 import { HOUR_MS, shiftClocks } from '../faults/inject/clocks.ts';
 import { preloaded } from '../faults/preloaded/preloaded.ts';
 import { CLI_MAIN, kvstore } from '../support/command-line.ts';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const directory = directoryForEachTest();
@@ -46,7 +46,7 @@ test(
   async () => {
     const port = await freePort();
     const env = { ...preloaded(directory.path, 'clock'), KVSTORE_HTTP_PORT: String(port) };
-    const startNode = () => NodeProcess.start({ dataDir: file('data'), env });
+    const startNode = () => Member.start({ dataDir: file('data'), env });
     const node = await startNode();
     await using kv = new KvClient(node.rest, { timeout: '1m' });
     let written = 0;
@@ -119,7 +119,7 @@ test('a refused login is an error, whatever the cache has', async () => {
   const token = 'the-token-of-the-administrator-0123456789';
   for (const name of ['token', 'token-of-store']) writeFileSync(file(name), token);
   const env = { KVSTORE_AUTH_TOKEN_FILE: file('token-of-store') };
-  const { rest } = await NodeProcess.start({ dataDir: file('data'), env });
+  const { rest } = await Member.start({ dataDir: file('data'), env });
   await using kv = new KvClient(rest, { token, timeout: '1m' });
   await kv.put('app/a', 1);
   const options = ['--cache', file('cache'), '--token-file', file('token')];

@@ -8,7 +8,7 @@ import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts
 import { kvstore } from '../support/command-line.ts';
 import { ConsolePage } from '../support/console-page.ts';
 import { putMany } from '../support/workloads/many-keys.ts';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
+import { killLeftovers, Member } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const describeInBrowser = browserPath === undefined ? describe.skip : describe;
@@ -39,7 +39,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
 
   const startNode = async (name: string, env = {}): Promise<string> => {
     const dataDir = join(directory.path, name);
-    return (await NodeProcess.start({ dataDir, env })).rest;
+    return (await Member.start({ dataDir, env })).rest;
   };
   const holds = (condition: string) =>
     eventually(condition, async () => (await browser.evaluate(condition)) === true);

@@ -15,7 +15,7 @@ import { composeConfig, copyProject, needsCompose } from '../compose/compose-con
 import { hasHelm, render } from '../deploy/chart.ts';
 import { Authority, withOpenssl } from '../support/certificates.ts';
 import { CLOSED_RESOLVER } from '../support/host/closed-resolver.ts';
-import { NodeProcess, root } from '../support/node-process.ts';
+import { Member, root } from '../support/member.ts';
 import { codeOf, everyCodeOf } from '../support/quick-start.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { hasVault, Vault } from '../support/peers/vault.ts';
@@ -106,7 +106,7 @@ async function startNode(
     AWS_ENDPOINT_URL: `http://127.0.0.1:${await freePort()}`,
     ...variables,
   };
-  const node = await NodeProcess.start({ dataDir: directory.path, env });
+  const node = await Member.start({ dataDir: directory.path, env });
   expect(await node.stop()).toBe(0);
 }
 

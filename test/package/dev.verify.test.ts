@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, freePort } from '@kvstore/testing';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const START_MS = 300_000;

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { globSync } from 'node:fs';
 import { promisify } from 'node:util';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 
 const PROGRAMS = globSync('apps/*/src/**/main.ts', { cwd: root }).filter(
   (path) => !path.startsWith('apps/console/'),

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { startStore, type Store } from '../../clients/typescript/testing/start-store.ts';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 import { blocksOf } from '../support/quick-start.ts';
 import { readPages } from './pages.ts';
 import type { Run } from './tools.ts';

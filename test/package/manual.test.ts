@@ -4,7 +4,7 @@
  */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 import { brokenLinks, linksOf, matchesInCode, namedPages } from './manual.ts';
 
 const ALWAYS_PACKED = ['README.md', 'LICENSE', 'package.json'];

@@ -1,7 +1,7 @@
 /** Checks of the manual in a package. `files` are the paths that the package has, relative to `folder`. */
 import { globSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 
 /** Returns the relative links that lead to no file, folder or heading of the package. */
 export function brokenLinks(folder: string, files: readonly string[]): readonly string[] {

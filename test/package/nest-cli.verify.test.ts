@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 
 const execute = promisify(execFile);
 let clone: string;

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvClient } from '@kvstore/client';
 import { eventually, freePort } from '@kvstore/testing';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 
 type Replica = Awaited<ReturnType<typeof startReplica>>;
 
@@ -23,7 +23,7 @@ const LEAP_DAY = '0 3 29 2 *';
 export async function checkReplicas(folder: string): Promise<void> {
   await using cleanup = new AsyncDisposableStack();
   const nodeOptions = { dataDir: folder, env: { KVSTORE_HTTP_PORT: String(await freePort()) } };
-  let node = await NodeProcess.start(nodeOptions);
+  let node = await Member.start(nodeOptions);
   cleanup.defer(() => node.kill());
   const kv = cleanup.use(new KvClient(node.rest, { timeout: '1m' }));
   const mails = cleanup.use(await startMailService());
@@ -50,7 +50,7 @@ export async function checkReplicas(folder: string): Promise<void> {
 
   // Sessions, the worker and the schedule outlast a crash of the store.
   await node.kill();
-  node = await NodeProcess.start(nodeOptions);
+  node = await Member.start(nodeOptions);
   expect(await burst(bob, 1, second)).toEqual({ 200: 1 });
   await signUp('eve', second);
   await untilWelcomed(3);
@@ -82,7 +82,7 @@ export async function checkRollingDeploy(folder: string): Promise<void> {
   const leftOfTickMs = DAY_MS - (Date.now() % DAY_MS);
   if (leftOfTickMs < DEPLOY_MS_MAX) await sleep(leftOfTickMs);
   await using cleanup = new AsyncDisposableStack();
-  const node = await NodeProcess.start({ dataDir: join(folder, 'deploy') });
+  const node = await Member.start({ dataDir: join(folder, 'deploy') });
   cleanup.defer(() => node.kill());
   const kv = cleanup.use(new KvClient(node.rest, { timeout: '1m' }));
   const mails = cleanup.use(await startMailService());

@@ -24,8 +24,8 @@ import { brokenLinks, namedPages } from './manual.ts';
 import { testNestService } from './nest-service.ts';
 import { testRuntimes } from './runtimes.ts';
 import { installTools } from './tools.ts';
-import type { ClusterFile } from '../support/cluster-process.ts';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import type { ClusterFile } from '../support/cluster.ts';
+import { killLeftovers, Member, root } from '../support/member.ts';
 import { ResumingClient } from '../support/resuming-client.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
@@ -142,7 +142,7 @@ describe.each(KINDS)('from the %s', (kind, make) => {
     });
 
     test('kvstore start serves, flushes a segment, and stops', async () => {
-      const node = await NodeProcess.start({
+      const node = await Member.start({
         dataDir: project,
         program: [join(project, 'node_modules/.bin/kvstore'), 'start'],
         env: { PATH, KVSTORE_MEMTABLE_SIZE: '1MB' },
@@ -181,7 +181,7 @@ describe.each(KINDS)('from the %s', (kind, make) => {
         name: 'server',
         hosts: ['127.0.0.1'],
       });
-      const node = await NodeProcess.start({
+      const node = await Member.start({
         dataDir: project,
         program: [join(project, 'node_modules/.bin/kvstore'), 'start'],
         env: {
@@ -217,7 +217,7 @@ describe.each(KINDS)('from the %s', (kind, make) => {
       const kvstore = (...words: readonly string[]) => run(place, program, ...words);
       const KVSTORE_NATS_BIN = String(process.env['KVSTORE_NATS_BIN']);
       const start = () =>
-        NodeProcess.start({
+        Member.start({
           dataDir: place,
           program: [program, 'cluster', '--nats-port', '0'],
           env: { PATH, KVSTORE_NATS_BIN },
@@ -258,7 +258,7 @@ describe.each(KINDS)('from the %s', (kind, make) => {
         ['npx', '--no-install', 'kvstore', 'start'] as const,
         ['npm', 'start'] as const,
       ]) {
-        const node = await NodeProcess.start({ dataDir: project, program, env: { PATH } });
+        const node = await Member.start({ dataDir: project, program, env: { PATH } });
         await node.stop();
         while (!node.output.includes('"stopped"')) await sleep(20);
       }

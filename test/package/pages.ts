@@ -1,6 +1,6 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 
 /** The text of every page of the documentation, by its path. */
 export function readPages(): ReadonlyMap<string, string> {

@@ -4,7 +4,7 @@
  */
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 
 /** Resolves with the standard output. */
 export type Run = (cwd: string, ...line: readonly [string, ...string[]]) => Promise<string>;

@@ -8,7 +8,7 @@ import { eventually } from '@kvstore/testing';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
 import { CLI_MAIN } from '../support/command-line.ts';
 import { ConsolePage } from '../support/console-page.ts';
-import { type NodeProcess, root } from '../support/node-process.ts';
+import { type Member, root } from '../support/member.ts';
 import { blocksOf } from '../support/quick-start.ts';
 import { type ProcessRegion, startRegions } from '../support/clusters/regions.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
@@ -88,7 +88,7 @@ test('two regions converge after a partition and a kill, and a restore of everyt
   await settled();
   expect(await values('ann')).toEqual([404, 404]);
   expect((await value(east, 'large')) === large).toBe(true);
-  const metrics = async () => (await fetch((east.process as NodeProcess).metrics)).text();
+  const metrics = async () => (await fetch((east.process as Member).metrics)).text();
   await eventually('the metric counts it', async () =>
     /active_conflicts_total(\{.*\})? 1\n/.test(await metrics()),
   );

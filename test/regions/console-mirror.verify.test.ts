@@ -3,7 +3,7 @@ import { KvClient } from '@kvstore/client';
 import { TcpProxy } from '@kvstore/testing';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
 import { ConsolePage } from '../support/console-page.ts';
-import { killLeftovers } from '../support/node-process.ts';
+import { killLeftovers } from '../support/member.ts';
 import { startRegions } from '../support/clusters/regions.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 

@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, TcpProxy } from '@kvstore/testing';
 import { MemoryCgroup } from '../support/host/memory-cgroup.ts';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { killLeftovers, Member, root } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const MIB = 1024 * 1024;
@@ -13,7 +13,7 @@ const group = MemoryCgroup.create(256 * MIB);
 const token = randomBytes(16).toString('hex');
 const tokenFile = join(directory.path, 'token');
 const headers = { authorization: `Bearer ${token}` };
-let source: NodeProcess;
+let source: Member;
 let proxy: TcpProxy;
 
 function folder(name: string): string {
@@ -30,7 +30,7 @@ const following = (prefix: string): readonly string[] => [
   tokenFile,
 ];
 const protectedEdge = (prefix: string) => [...following(prefix), '--auth-token-file', tokenFile];
-const isReady = async ({ rest }: NodeProcess) => (await fetch(`${rest}/readyz`, { headers })).ok;
+const isReady = async ({ rest }: Member) => (await fetch(`${rest}/readyz`, { headers })).ok;
 
 async function put(key: string, body: string | Buffer, query = ''): Promise<void> {
   expect((await fetch(source.url(key, query), { method: 'PUT', body, headers })).ok).toBe(true);
@@ -38,7 +38,7 @@ async function put(key: string, body: string | Buffer, query = ''): Promise<void
 
 beforeAll(async () => {
   writeFileSync(tokenFile, token);
-  source = await NodeProcess.start({
+  source = await Member.start({
     dataDir: folder('source'),
     args: ['--auth-token-file', tokenFile],
   });
@@ -55,7 +55,7 @@ test('an edge serves reads and watches while it is cut off, also after a restart
   const options = { dataDir: folder('cut-off'), args: protectedEdge('app/') };
   await put('app/a', '1');
   proxy.refuse();
-  let edge = await NodeProcess.start(options);
+  let edge = await Member.start(options);
   const write = await fetch(edge.url('app/own'), { method: 'PUT', body: '', headers });
   expect([await write.json(), await isReady(edge)]).toMatchObject([{ code: 'NOT_PRIMARY' }, false]);
   proxy.heal();
@@ -67,7 +67,7 @@ test('an edge serves reads and watches while it is cut off, also after a restart
   proxy.blackHole();
   await edge.kill();
   await put('app/a', 'later');
-  edge = await NodeProcess.start(options);
+  edge = await Member.start(options);
   expect([await (await read('app/a')).text(), await isReady(edge)]).toEqual(['1', true]);
   const watch = await fetch(`${edge.rest}/api/v1/watch/app/?from_revision=${since}`, {
     headers: { ...headers, accept: 'text/event-stream' },
@@ -90,7 +90,7 @@ test('an edge serves reads and watches while it is cut off, also after a restart
   await sees(/"later"/);
   await events.cancel();
   await edge.stop();
-  const moved = await NodeProcess.startFails({ ...options, args: protectedEdge('other/') });
+  const moved = await Member.startFails({ ...options, args: protectedEdge('other/') });
   expect(moved.output).toMatch(/is an edge of .*default\/app\//);
 }, 120_000);
 
@@ -107,7 +107,7 @@ test('an edge serves reads and watches while it is cut off, also after a restart
       process.execPath,
       join(root, 'dist/standalone/main.js'),
     ] as const;
-    const edge = await NodeProcess.start({
+    const edge = await Member.start({
       dataDir: folder('small'),
       args: protectedEdge('big/'),
       program,
@@ -138,7 +138,7 @@ test.each<[string, () => readonly string[], RegExp]>([
     /mirror.ca_file: cannot read/,
   ],
 ])('an edge does not start with %s', async (_, args, says) => {
-  const { code, output } = await NodeProcess.startFails({
+  const { code, output } = await Member.startFails({
     dataDir: folder('refused'),
     args: args(),
   });
@@ -147,17 +147,17 @@ test.each<[string, () => readonly string[], RegExp]>([
 
 test('an edge does not start on a store with keys, and leaves them intact', async () => {
   const dataDir = folder('used');
-  const used = await NodeProcess.start({ dataDir });
+  const used = await Member.start({ dataDir });
   await fetch(used.url('own'), { method: 'PUT', body: 'v' });
   await used.stop();
-  const { output } = await NodeProcess.startFails({ dataDir, args: protectedEdge('app/') });
+  const { output } = await Member.startFails({ dataDir, args: protectedEdge('app/') });
   expect(output).toMatch(/has keys of its own/);
-  expect(await (await fetch((await NodeProcess.start({ dataDir })).url('own'))).text()).toBe('v');
+  expect(await (await fetch((await Member.start({ dataDir })).url('own'))).text()).toBe('v');
 });
 
 test('a standby without protection does not follow a source that asks for a token', async () => {
   const args = ['--mirror-peer', source.rest, '--mirror-token-file', tokenFile];
-  const { rest } = await NodeProcess.start({ dataDir: folder('open'), args });
+  const { rest } = await Member.start({ dataDir: folder('open'), args });
   const answer = await fetch(`${rest}/api/v1/admin/mirror/follow`, { method: 'POST', body: '{}' });
   expect(await answer.text()).toMatch(/would serve its keys to anyone/);
 });

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { eventually, freePort, TcpProxy } from '@kvstore/testing';
 import { Authority, withOpenssl } from '../support/certificates.ts';
 import { CLI_MAIN } from '../support/command-line.ts';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { killLeftovers, Member, root } from '../support/member.ts';
 import { blocksOf, codeOf } from '../support/quick-start.ts';
 import { type ProcessRegion, startRegions } from '../support/clusters/regions.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
@@ -58,7 +58,7 @@ test('a standby, a switch, a lost primary, its return, and an edge', async () =>
   const [starts = '', functions = ''] = below('Start two regions');
   const run = (heading: string) => shell(`${functions}${below(heading).join('')}`);
   const start = (line = '') =>
-    NodeProcess.start({
+    Member.start({
       dataDir: cwd,
       program: [process.execPath, CLI_MAIN],
       args: line.trim().split(' ').slice(1),

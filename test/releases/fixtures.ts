@@ -13,7 +13,7 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { gunzipSync, zstdDecompressSync } from 'node:zlib';
 import type * as client from '@kvstore/client';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 import type { Answers } from './records/every-record.ts';
 import { shortenSessions } from './short-sessions.ts';
 
@@ -174,7 +174,7 @@ export function releasedMain(app = 'standalone'): string {
   return join(releasedPackage(), `dist/${app}/main.js`);
 }
 
-/** The `kvstore start` of the newest release, as the `program` of a `NodeProcess`. */
+/** The `kvstore start` of the newest release, as the `program` of a `Member`. */
 export function releasedNode(): readonly [string, string] {
   return [process.execPath, releasedMain()];
 }

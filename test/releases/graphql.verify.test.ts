@@ -11,7 +11,7 @@ import {
   isObjectType,
 } from 'graphql';
 import { createClient } from 'graphql-ws';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { writeEveryDefinition } from './records/every-definition.ts';
 import { fixturePath, releasedNode, RELEASES_WITH_DEFINITIONS } from './fixtures.ts';
@@ -84,14 +84,14 @@ const withoutTimes = (text: string) => text.replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z
 const withoutMessages = (text: string) =>
   text.replaceAll(/"(message|detail)":"(\\.|[^"\\])+"/g, '$1');
 
-async function answerOf({ rest }: NodeProcess, request: object): Promise<string> {
+async function answerOf({ rest }: Member, request: object): Promise<string> {
   const headers = { 'content-type': 'application/json', 'x-request-id': 'same' };
   const body = JSON.stringify(request);
   const answer = await fetch(`${rest}/graphql?timeout=60s`, { method: 'POST', headers, body });
   return `${answer.status} ${withoutMessages(withoutTimes(await answer.text()))}`;
 }
 
-async function firstChanges({ rest }: NodeProcess, query: string): Promise<readonly string[]> {
+async function firstChanges({ rest }: Member, query: string): Promise<readonly string[]> {
   const client = createClient({ url: `${rest.replace('http', 'ws')}/graphql` });
   const results: string[] = [];
   for await (const result of client.iterate({ query, variables: { flag: true } })) {
@@ -105,11 +105,11 @@ test.each(RELEASES_WITH_DEFINITIONS)(
   'the schema of %s: queries, mutations and subscriptions have the same answers, except for error messages',
   async (release) => {
     const schema = buildSchema(readFileSync(fixturePath(release, 'schema.graphql'), 'utf8'));
-    const released = await NodeProcess.start({
+    const released = await Member.start({
       dataDir: mkdtempSync(join(directory.path, 'released')),
       program: releasedNode(),
     });
-    const present = await NodeProcess.start({
+    const present = await Member.start({
       dataDir: mkdtempSync(join(directory.path, 'present')),
       // A later level changes apply on purpose: counters become JSON.
       env: { KVSTORE_FEATURE_LEVEL_LIMIT: String(LEVEL_FLOOR) },

@@ -6,8 +6,8 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
-import { killLeftovers } from '../support/node-process.ts';
+import { EACH_LAYOUT, killLeftoverClusters } from '../support/cluster.ts';
+import { killLeftovers } from '../support/member.ts';
 import { ADDONS, fixturePath, loadClient } from './fixtures.ts';
 import { recordBackedUpMember, recordBackedUpNode } from './records/backed-up-store.ts';
 import { archive, writeStore } from './records/fixture-files.ts';

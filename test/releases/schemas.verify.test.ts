@@ -2,7 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { clockAt, releasesWith, unpackNamedStore } from './fixtures.ts';
 import { backUp, restore } from './records/backups.ts';
@@ -21,7 +21,7 @@ describe.each(releasesWith('schema'))('%s', (release) => {
 
   async function start(name: string, env = {}) {
     const dataDir = join(directory.path, name);
-    const node = await NodeProcess.start({ dataDir, env: { ...clockAt(recorded.timeMs), ...env } });
+    const node = await Member.start({ dataDir, env: { ...clockAt(recorded.timeMs), ...env } });
     return { node, kv: new KvClient(node.rest, { retry: false, timeout: '60s' }) };
   }
 

@@ -1,7 +1,7 @@
 /** Sinks that a release has begun continue after the upgrade. */
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { clockAt, releasesWith, unpackNamedStore } from './fixtures.ts';
 import {
@@ -21,7 +21,7 @@ test.each(releasesWith('sink'))(
     const { timeMs, delivered } = unpackNamedStore<SinkStore>(release, 'sink', dataDir);
     const { hook, stream, env } = await startReceivers(dataDir, dataDir);
     try {
-      const { rest } = await NodeProcess.start({ dataDir, env: { ...env, ...clockAt(timeMs) } });
+      const { rest } = await Member.start({ dataDir, env: { ...env, ...clockAt(timeMs) } });
       await writeChanges(rest);
       const atHook = async () => [...new Set([...delivered, ...(await idsAt(hook))])];
       for (const ids of [atHook, () => idsAt(stream)]) {

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { DEFINITIONS_LEVEL, FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually, IS_CI } from '@kvstore/testing';
-import { ClusterProcess, type Layout, LAYOUTS } from '../support/cluster-process.ts';
+import { Cluster, type Layout, LAYOUTS } from '../support/cluster.ts';
 import { runCli } from '../support/command-line.ts';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { storedState } from '../support/stored/stored-state.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import {
@@ -68,7 +68,7 @@ async function open([release, layout]: Row, downMs: number) {
 
   const level = RELEASED_LEVELS[release];
   const env = { ...clockAt(killed.timeMs + downMs), ...clusterSettings(directory.path, level) };
-  const cluster = ClusterProcess.launch({ dataDir, env, args: LAYOUTS[layout] });
+  const cluster = Cluster.launch({ dataDir, env, args: LAYOUTS[layout] });
   if (killed.lease !== undefined) {
     cluster.statusHeaders = {
       authorization: `Basic ${btoa(`${ADMIN.username}:${ADMIN.password}`)}`,
@@ -98,7 +98,7 @@ async function expectJobsRun(rest: string): Promise<void> {
   expect(started).toEqual(JOBS);
 }
 
-async function expectEqualStorages(cluster: ClusterProcess): Promise<void> {
+async function expectEqualStorages(cluster: Cluster): Promise<void> {
   await cluster.untilEqual();
   cluster.expectAllRun();
   cluster.expectNothingForbidden();
@@ -132,7 +132,7 @@ test.each(IS_CI ? IN_CI : CLUSTERS)(
     await backUp(rest);
     await expectEqualStorages(cluster);
 
-    const fresh = await NodeProcess.start({ dataDir: join(directory.path, 'fresh'), env });
+    const fresh = await Member.start({ dataDir: join(directory.path, 'fresh'), env });
     expect(await restore(fresh.rest)).toMatchObject({ phase: 'done' });
     const last = Object.keys(killed.acknowledged).at(-1);
     expect(await (await call(fresh.rest, `keys/${last}`)).text()).toBe(last);

@@ -12,7 +12,7 @@ import {
 } from '../../libs/model/state-machine/src/keys/ordered-keys.ts';
 import { SystemState } from '../../libs/model/state-machine/src/system-state.ts';
 import { CLI_MAIN } from '../support/command-line.ts';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { NOTE_FOLDERS, readAuthors } from './records/authors-and-ranges.ts';
 import { backUp, restore, untilArchived } from './records/backups.ts';
@@ -70,7 +70,7 @@ const KEYS_UNDER_DEFINITIONS = 5;
 /** A restored store has revisions and times of its own, and pauses its sinks. */
 const CHANGED_BY_RESTORE = /revision|version|_at$|^(cursor|state|detail)$/;
 
-function verifyAudit({ rest }: NodeProcess) {
+function verifyAudit({ rest }: Member) {
   const words = ['audit', 'verify', 'audit/audit.log', '--audit-key-file', 'data/cluster-secret'];
   const login = ['--endpoints', rest, '--user', ADMIN.username, '--password-file', 'password'];
   const options = { cwd: directory.path, encoding: 'utf8' } as const;
@@ -82,7 +82,7 @@ function verifyAudit({ rest }: NodeProcess) {
   return { status, output: stdout + stderr };
 }
 
-function expectAuditVerifiesUntilTruncated(node: NodeProcess): void {
+function expectAuditVerifiesUntilTruncated(node: Member): void {
   expect(verifyAudit(node)).toMatchObject({ status: 0 });
   const file = join(directory.path, 'audit/audit.log');
   const records = readFileSync(file, 'utf8').split('\n');
@@ -109,16 +109,16 @@ describe.each(STORES)('$release, $kind', (store) => {
   });
 
   /** Without `folder`, the node starts on the release's data. */
-  function start(folder = '', ...args: string[]): Promise<NodeProcess> {
+  function start(folder = '', ...args: string[]): Promise<Member> {
     const dataDir = join(directory.path, folder);
-    return NodeProcess.start({ dataDir, args, env: settings() });
+    return Member.start({ dataDir, args, env: settings() });
   }
 
   function settings(): Readonly<Record<string, string>> {
     return { ...oldClock, ...storeSettings(directory.path, store.kind) };
   }
 
-  async function expectRecordedAnswers(node: NodeProcess): Promise<void> {
+  async function expectRecordedAnswers(node: Member): Promise<void> {
     expect(await readEveryRecord(node.rest, lease)).toMatchObject(answers);
     if (definitions === undefined) return;
     expect(await readEveryDefinition(node.rest)).toMatchObject(definitions.answers);
@@ -152,7 +152,7 @@ describe.each(STORES)('$release, $kind', (store) => {
     for (const key of absentKeys) expect([key, found[`keys/${key}`]?.status]).toEqual([key, 404]);
   }
 
-  async function versionsAndTimes({ rest }: NodeProcess) {
+  async function versionsAndTimes({ rest }: Member) {
     const listing = await call(rest, 'keys?limit=1000');
     const { entries } = (await listing.json()) as { entries: Record<string, unknown>[] };
     const durable = entries.filter(({ key }) => durableKeys.includes(key as string));
@@ -213,12 +213,12 @@ describe.each(STORES)('$release, $kind', (store) => {
 
   /** Both ways to restore the backup into a new node. */
   const RESTORES = {
-    'through the log': async (): Promise<NodeProcess> => {
+    'through the log': async (): Promise<Member> => {
       const node = await start('fresh');
       expect(await restore(node.rest)).toMatchObject({ phase: 'done', keys: restoredKeys });
       return node;
     },
-    'from its files': (): Promise<NodeProcess> => {
+    'from its files': (): Promise<Member> => {
       const dataDir = join(directory.path, 'fresh/data');
       const words = [CLI_MAIN, 'restore', '--data-dir', dataDir];
       const output = execFileSync(process.execPath, words, { env: settings(), stdio: 'pipe' });
@@ -291,7 +291,7 @@ test.each(releasesWith('restored'))(
       directory.path,
     );
     const env = { ...clockAt(timeMs), KVSTORE_BACKUP_TYPE: 'none' };
-    const { rest } = await NodeProcess.start({ dataDir: directory.path, env });
+    const { rest } = await Member.start({ dataDir: directory.path, env });
     expect(await readRestoredStore(rest)).toMatchObject(answers);
     // A key that has replaced a live one is one version ahead. From 0.7.0 on, the recorder first
     // overwrites that key, because a restore skips equal ones.
@@ -335,7 +335,7 @@ test.each(releasesWith('interrupted'))(
     expect(before.counters).toBeLessThan(FOLDERS);
 
     const options = { dataDir: directory.path, env: clockAt(timeMs) };
-    const node = await NodeProcess.start(options);
+    const node = await Member.start(options);
     await eventually('the keys are counted', async () => {
       return (await readFolder(node.rest, 'orgs/1/', '0')).counting !== true;
     });
@@ -351,7 +351,7 @@ test.each(releasesWith('interrupted'))(
     // No request shows that, so the node runs again if it was stopped too early.
     await eventually('the counters of the deleted quota are removed', async () => {
       if ((await inspectSegments()).droppedQuotas === 0) return true;
-      await (await NodeProcess.start(options)).stop();
+      await (await Member.start(options)).stop();
       return false;
     });
     // Two more folders are below `files/`.

@@ -1,7 +1,7 @@
 /** Queues, ticks and elections are keys that clients write. This client continues those of a released one, and shares them with it. */
 import { type Job, type JobCounts, KvClient, type Queue } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { clockAt, releasedClient, releasesWith, unpackNamedStore } from './fixtures.ts';
 import { DELAY_MS, ELECTION, LEADER, QUEUE, SCHEDULE } from './records/job-store.ts';
@@ -30,7 +30,7 @@ test.each(releasesWith('job'))(
   '%s: its client has stored jobs, ticks and a leader, which this client continues',
   async (release) => {
     const { timeMs } = unpackNamedStore(release, 'job', directory.path);
-    const node = await NodeProcess.start({ dataDir: directory.path, env: clockAt(timeMs) });
+    const node = await Member.start({ dataDir: directory.path, env: clockAt(timeMs) });
     setClock(timeMs);
     await using kv = new KvClient(node.rest, CLIENT);
     const queue = kv.queue<string>(QUEUE);
@@ -94,7 +94,7 @@ test.each(releasesWith('job'))(
 
 describe('the client of the newest release', () => {
   test('shares a queue with this client: both work, and each attempt runs once', async () => {
-    const { rest } = await NodeProcess.start({ dataDir: directory.path });
+    const { rest } = await Member.start({ dataDir: directory.path });
     await using present = new KvClient(rest, CLIENT);
     await using released = new (releasedClient().KvClient)(rest, CLIENT);
     const queues = [released, present].map((kv) => kv.queue<number>(QUEUE));
@@ -124,7 +124,7 @@ describe('the client of the newest release', () => {
   });
 
   test('moves jobs without their hints, and this client still finds and removes them', async () => {
-    const { rest } = await NodeProcess.start({ dataDir: directory.path });
+    const { rest } = await Member.start({ dataDir: directory.path });
     await using present = new KvClient(rest, CLIENT);
     await using released = new (releasedClient().KvClient)(rest, CLIENT);
     const [queue, ofReleased] = [present.queue<string>(QUEUE), released.queue<string>(QUEUE)];
@@ -160,7 +160,7 @@ describe('the client of the newest release', () => {
   test.each(['released', 'present'] as const)(
     'and this client take over from each other, if the %s one begins',
     async (beginner) => {
-      const { rest } = await NodeProcess.start({ dataDir: directory.path });
+      const { rest } = await Member.start({ dataDir: directory.path });
       await using present = new KvClient(rest, CLIENT);
       await using released = new (releasedClient().KvClient)(rest, CLIENT);
       const [first, second] = beginner === 'released' ? [released, present] : [present, released];

@@ -5,7 +5,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess } from '../support/cluster-process.ts';
+import { Cluster } from '../support/cluster.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
 import { Overwriting } from '../support/workloads/overwriting.ts';
 
@@ -17,11 +17,11 @@ const MB = 1024 ** 2;
 const EVENT_LOG_BYTES = 48 * MB;
 
 const directory = directoryForAllTests();
-let cluster: ClusterProcess;
+let cluster: Cluster;
 let key: Overwriting;
 
 beforeAll(async () => {
-  cluster = await ClusterProcess.start({
+  cluster = await Cluster.start({
     dataDir: directory.path,
     args: ['--no-restart'],
     env: {

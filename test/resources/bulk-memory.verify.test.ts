@@ -8,7 +8,7 @@ import { KvClient } from '@kvstore/client';
 import { needs } from '@kvstore/testing';
 import { kvstore } from '../support/command-line.ts';
 import { MemoryCgroup } from '../support/host/memory-cgroup.ts';
-import { NodeProcess, root } from '../support/node-process.ts';
+import { Member, root } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const LIMIT_MIB = 256;
@@ -47,7 +47,7 @@ async function peaksOfBulkWork(program: readonly [string, ...string[]]) {
   const [backups, config] = [join(directory.path, 'backups'), join(directory.path, 'config')];
   for (const folder of [backups, config]) mkdirSync(folder);
   const env = { KVSTORE_BACKUP_FOLDER: backups };
-  const node = await NodeProcess.start({ dataDir: directory.path, env, program });
+  const node = await Member.start({ dataDir: directory.path, env, program });
   cleanUps.defer(() => node.kill());
   const kv = new KvClient(node.rest, { timeout: '60s' });
 

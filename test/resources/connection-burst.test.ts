@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { needs, needsLinux } from '@kvstore/testing';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 /** More than Node's default backlog. */
@@ -17,7 +17,7 @@ test.each([1, 2])(
     needsLinux();
     const systemMax = Number(readFileSync('/proc/sys/net/core/somaxconn', 'utf8'));
     needs(systemMax >= BURST, `a net.core.somaxconn of ${BURST}`);
-    const node = await NodeProcess.start({
+    const node = await Member.start({
       dataDir: directory.path,
       env: {
         KVSTORE_GATEWAY_THREADS: String(threads),

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { eventually, needsLinux } from '@kvstore/testing';
-import { ClusterProcess } from '../support/cluster-process.ts';
+import { Cluster } from '../support/cluster.ts';
 import { largeValue, MIB, sumOf } from '../support/workloads/large-value.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
@@ -18,7 +18,7 @@ const directory = directoryForEachTest();
 
 test('fifty values of 16 MiB are written and read at once', async () => {
   needsLinux();
-  const cluster = await ClusterProcess.start({ dataDir: directory.path, args: ['--no-restart'] });
+  const cluster = await Cluster.start({ dataDir: directory.path, args: ['--no-restart'] });
   const url = (key: string): string => `${cluster.http[0]}/api/v1/keys/${key}?timeout=60s`;
   // `fetch` is not used, because it copies the bodies while their connections sit idle, until the
   // connections time out.

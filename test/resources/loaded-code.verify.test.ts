@@ -4,8 +4,8 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { ClusterProcess } from '../support/cluster-process.ts';
-import { root } from '../support/node-process.ts';
+import { Cluster } from '../support/cluster.ts';
+import { root } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const directory = directoryForEachTest();
@@ -61,7 +61,7 @@ test.each([
 ])('in the layout %s, each thread loads only what it runs', async (layout, expected) => {
   const recorder = join(directory.path, 'recorder.cjs');
   writeFileSync(recorder, RECORDER);
-  const cluster = await ClusterProcess.start({
+  const cluster = await Cluster.start({
     dataDir: join(directory.path, 'data'),
     args: ['--layout', layout, '--nodes', '1'],
     env: { NODE_OPTIONS: `--require ${recorder}` },

@@ -5,7 +5,7 @@
  */
 import { join } from 'node:path';
 import { MemoryCgroup } from '../support/host/memory-cgroup.ts';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { killLeftovers, Member, root } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const MAIN = join(root, 'dist/standalone/main.js');
@@ -35,14 +35,14 @@ async function each(count: number, step: (i: number) => Promise<void>): Promise<
 }
 
 /** Retries until the put is acknowledged, because a busy machine may refuse it or answer too late. */
-async function put(node: NodeProcess, i: number): Promise<void> {
+async function put(node: Member, i: number): Promise<void> {
   const request = { method: 'PUT', body: valueOf(i) };
   while (!(await fetch(node.url(`key-${i}`), request)).ok) {
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
 }
 
-async function get(node: NodeProcess, i: number): Promise<Buffer> {
+async function get(node: Member, i: number): Promise<Buffer> {
   let answer: Response;
   do answer = await fetch(node.url(`key-${i}`));
   while (answer.status === 429 || answer.status >= 500);
@@ -56,11 +56,11 @@ const where = group === undefined ? 'SKIPPED, it needs Linux, root and a memory 
   `${where}1 GB of values of 300 KB and three starts fit 256 MiB, and nothing is lost`,
   async () => {
     const program = [...group!.launcher, process.execPath, MAIN] as const;
-    let node = await NodeProcess.start({ dataDir: directory.path, program });
+    let node = await Member.start({ dataDir: directory.path, program });
     await each(VALUES, (i) => put(node, i));
     for (let start = 0; start < 3; start++) {
       await node.kill();
-      node = await NodeProcess.start({ dataDir: directory.path, program });
+      node = await Member.start({ dataDir: directory.path, program });
     }
     await each(VALUES, async (i) => {
       expect((await get(node, i)).equals(valueOf(i))).toBe(true);

@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import { get, type IncomingMessage } from 'node:http';
 import { createInterface } from 'node:readline';
 import { eventually, needsLinux } from '@kvstore/testing';
-import { ClusterProcess } from '../support/cluster-process.ts';
+import { Cluster } from '../support/cluster.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
 import { manyKey, putMany } from '../support/workloads/many-keys.ts';
 
@@ -21,12 +21,12 @@ const LISTING_BYTES_MIN = 100 * KEYS;
 const SAMPLE_MS = 10;
 
 const directory = directoryForAllTests();
-let cluster: ClusterProcess;
+let cluster: Cluster;
 
 beforeAll(async () => {
   needsLinux();
   const args = ['--no-restart', '--nodes', '1'];
-  cluster = await ClusterProcess.start({ dataDir: directory.path, args });
+  cluster = await Cluster.start({ dataDir: directory.path, args });
   await putMany(cluster.http[0] as string, 'key/', KEYS);
   // Restart both, because memory freed after the fill would hide what a stream uses.
   const both = cluster.names('gateway', 'storage');

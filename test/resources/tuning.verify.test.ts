@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { MemoryCgroup } from '../support/host/memory-cgroup.ts';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { killLeftovers, Member, root } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const MIB = 1024 ** 2;
@@ -26,7 +26,7 @@ afterAll(async () => {
   directory.remove();
 });
 
-async function memoryOf(node: NodeProcess) {
+async function memoryOf(node: Member) {
   const text = await (await fetch(node.metrics)).text();
   const gauge = (name: string): number =>
     Number(new RegExp(`^kvstore_storage_${name}.* (\\S+)$`, 'm').exec(text)?.[1]);
@@ -44,7 +44,7 @@ test(
   `memory moves to the cache and back, within the pool and 256 MiB${limited}`,
   async () => {
     const main = [process.execPath, join(root, 'dist/standalone/main.js')] as const;
-    const node = await NodeProcess.start({
+    const node = await Member.start({
       dataDir: directory.path,
       program: group === undefined ? main : [...group.launcher, ...main],
       env: { KVSTORE_TUNING: 'auto', KVSTORE_MEMORY_LIMIT: '256MB' },

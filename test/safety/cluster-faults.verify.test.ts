@@ -10,19 +10,19 @@ import { logStreamName } from '@kvstore/contract';
 import { encodeUtf8, type NodeId } from '@kvstore/std';
 import { eventually, Stopwatch } from '@kvstore/testing';
 import { errorDetails, GrpcTestClient } from '../../apps/gateway/test-support/grpc-client.ts';
-import { ClusterProcess } from '../support/cluster-process.ts';
+import { Cluster } from '../support/cluster.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
 import { Counter } from '../support/workloads/counter.ts';
 import { becomeAdmin } from '../support/bus/nats-admin.ts';
 import { RawGateway } from '../support/bus/raw-gateway.ts';
 import { put } from '../support/requests.ts';
 
-let cluster: ClusterProcess;
+let cluster: Cluster;
 let admin: NatsBus;
 let counter: Counter;
 
 beforeAll(async () => {
-  cluster = await ClusterProcess.start({
+  cluster = await Cluster.start({
     dataDir: directory.path,
     args: ['--no-restart'],
     env: { KVSTORE_MEMTABLE_SIZE: '1MB' },

@@ -6,7 +6,7 @@ import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { changeStored } from '../support/stored/changed-value.ts';
-import { ClusterProcess } from '../support/cluster-process.ts';
+import { Cluster } from '../support/cluster.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
 import { Counter } from '../support/workloads/counter.ts';
 import { Loops } from '../support/workloads/loops.ts';
@@ -16,12 +16,12 @@ const FOUND_MS = 120_000;
 const UNANSWERED_MS_MAX = 15_000;
 
 const directory = directoryForAllTests();
-let cluster: ClusterProcess;
+let cluster: Cluster;
 let counter: Counter;
 let storages: readonly string[];
 
 beforeAll(async () => {
-  cluster = await ClusterProcess.start({ dataDir: directory.path });
+  cluster = await Cluster.start({ dataDir: directory.path });
   counter = new Counter(cluster);
   storages = cluster.names('storage');
   await Promise.all([write('right', 'a right value'), write('other', 'another value')]);

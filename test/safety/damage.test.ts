@@ -10,7 +10,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const WRITES = 20;
@@ -20,7 +20,7 @@ describe('a damaged log', () => {
   let segment: string;
 
   beforeEach(async () => {
-    const node = await NodeProcess.start({ dataDir: directory.path });
+    const node = await Member.start({ dataDir: directory.path });
     for (let i = 0; i < WRITES; i++) {
       const answer = await fetch(node.url(`key-${i}`), { method: 'PUT', body: `value-${i}` });
       expect(answer.status).toBe(201);
@@ -52,7 +52,7 @@ describe('a damaged log', () => {
 
   test('with a flipped bit in the middle keeps the node from starting, and names file and record', async () => {
     flip(offsetOf('value-7'));
-    const { code, output } = await NodeProcess.startFails({ dataDir: directory.path });
+    const { code, output } = await Member.startFails({ dataDir: directory.path });
     expect(code).not.toBe(0);
     const lines = output.trim().split('\n');
     expect(lines).toHaveLength(1);
@@ -70,7 +70,7 @@ describe('a damaged log', () => {
     const file = openSync(segment, 'r+');
     writeSync(file, firstRecord, 0, firstRecord.length, next);
     closeSync(file);
-    const node = await NodeProcess.start({ dataDir: directory.path });
+    const node = await Member.start({ dataDir: directory.path });
     for (let i = 0; i < WRITES; i++) {
       expect(await (await fetch(node.url(`key-${i}`))).text()).toBe(`value-${i}`);
     }
@@ -80,7 +80,7 @@ describe('a damaged log', () => {
 
   test('with a truncated header keeps the node from starting, and names the file', async () => {
     truncateSync(segment, 10);
-    const { code, output } = await NodeProcess.startFails({ dataDir: directory.path });
+    const { code, output } = await Member.startFails({ dataDir: directory.path });
     expect(code).not.toBe(0);
     expect(output).toContain(segment.split('/').at(-1));
     expect(output).toContain('DATA_DIR_DAMAGED');
@@ -89,7 +89,7 @@ describe('a damaged log', () => {
   // Within 20 ms of a kill the note may lag behind, and a single node has no peer to ask: ADR 6.
   test('with its last acknowledged record flipped never silently loses it', async () => {
     flip(offsetOf('value-19'));
-    const { code, output } = await NodeProcess.startFails({ dataDir: directory.path });
+    const { code, output } = await Member.startFails({ dataDir: directory.path });
     expect(code).not.toBe(0);
     expect(output).toContain('DATA_DIR_DAMAGED');
   });

@@ -3,7 +3,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { Cluster, killLeftoverClusters } from '../support/cluster.ts';
 import { MixedCluster } from '../releases/upgrades/mixed-cluster.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { fillDisk, mountTmpfs } from '../support/host/tmpfs.ts';
@@ -33,7 +33,7 @@ function giveSmallDisks(...nodes: readonly string[]): void {
 
 const ballastOf = (node: string): string => join(directory.path, node, 'ballast');
 
-async function put(cluster: ClusterProcess, key: string): Promise<number> {
+async function put(cluster: Cluster, key: string): Promise<number> {
   const url = `${cluster.http[0]}/api/v1/keys/${key}`;
   return (await fetch(url, { method: 'PUT', body: VALUE })).status;
 }
@@ -61,7 +61,7 @@ test('a leader with a full disk hands over before a write fails, also with proce
 test('when all disks are full, the leader does not change, and writes resume when there is space', async () => {
   const nodes = ['node-1', 'node-2', 'node-3'];
   giveSmallDisks(...nodes);
-  const cluster = await ClusterProcess.start({ dataDir: directory.path });
+  const cluster = await Cluster.start({ dataDir: directory.path });
   for (const node of nodes) await fillDisk(ballastOf(node));
   await eventually('writes are refused', async () => (await put(cluster, 'key')) === 503);
   const term = async () => (await cluster.status()).groups[0]?.term;

@@ -6,7 +6,7 @@ import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { kvstore } from '../support/command-line.ts';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { killLeftovers, Member, root } from '../support/member.ts';
 import { exhaustInodes, fillDisk, mountTmpfs } from '../support/host/tmpfs.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
@@ -18,7 +18,7 @@ test('a disk that fills up refuses writes with 503 or 507, serves reads, loses n
   mkdirSync(data);
   const { unmount } = mountTmpfs(data, 'size=80m');
   try {
-    const node = await NodeProcess.start({ dataDir: directory.path });
+    const node = await Member.start({ dataDir: directory.path });
     const ballast = join(data, 'ballast');
     const acknowledged: number[] = [];
     let refusal: Response | undefined;
@@ -38,7 +38,7 @@ test('a disk that fills up refuses writes with 503 or 507, serves reads, loses n
     expect(((await refusal.json()) as { code: string }).code).toBe('UNAVAILABLE');
     expect(acknowledged.length).toBeGreaterThan(10);
 
-    const complete = async (from: NodeProcess): Promise<void> => {
+    const complete = async (from: Member): Promise<void> => {
       for (const i of acknowledged) {
         const answer = await fetch(from.url(`key-${i}`));
         const bytes = Buffer.from(await answer.arrayBuffer());
@@ -47,7 +47,7 @@ test('a disk that fills up refuses writes with 503 or 507, serves reads, loses n
       }
     };
     await complete(node);
-    const checks = async (from: NodeProcess): Promise<unknown> => {
+    const checks = async (from: Member): Promise<unknown> => {
       const answer = await fetch(`${from.rest}/readyz?verbose`);
       expect(answer.status).toBe(200);
       return ((await answer.json()) as { checks: unknown }).checks;
@@ -66,7 +66,7 @@ test('a disk that fills up refuses writes with 503 or 507, serves reads, loses n
     expect(node.output.match(/takes no more data/g)).toHaveLength(1);
     const log = join(data, 'node.log');
     const main = join(root, 'dist/standalone/main.js');
-    const restarted = await NodeProcess.start({
+    const restarted = await Member.start({
       dataDir: directory.path,
       program: ['sh', '-c', 'exec "$0" "$1" 2>"$2"', process.execPath, main, log],
     });
@@ -89,7 +89,7 @@ test('a disk that fills up refuses writes with 503 or 507, serves reads, loses n
     expect(logged()).toMatch(/takes no more data[^]*takes data again/);
     expect(await checks(restarted)).toMatchObject({ cluster: 'ok', disk: 'ok' });
     await restarted.kill();
-    const again = await NodeProcess.start({ dataDir: directory.path });
+    const again = await Member.start({ dataDir: directory.path });
     await complete(again);
     expect(await (await fetch(again.url('after'))).text()).toBe('x');
     await again.kill();
@@ -107,7 +107,7 @@ test('a storage that runs out of space before the log does keeps serving reads, 
   const { unmount } = mountTmpfs(data, 'size=200m,nr_inodes=200');
   const env = { KVSTORE_MEMTABLE_SIZE: '1MB', KVSTORE_NUM_MEMTABLES: '1' };
   try {
-    let node = await NodeProcess.start({ dataDir: directory.path, env });
+    let node = await Member.start({ dataDir: directory.path, env });
     const put = (key: string, bytes = 1) =>
       fetch(`${node.url(key)}?timeout=60s`, { method: 'PUT', body: Buffer.alloc(bytes, 1) });
     const read = async () => (await fetch(`${node.url('key-0')}?timeout=60s`)).status;
@@ -121,7 +121,7 @@ test('a storage that runs out of space before the log does keeps serving reads, 
     expect(await read()).toBe(200);
 
     await node.kill();
-    node = await NodeProcess.start({ dataDir: directory.path, env });
+    node = await Member.start({ dataDir: directory.path, env });
     expect(await read()).toBe(200);
     expect((await fetch(`${node.rest}/readyz`)).status).toBe(200);
     rmSync(ballast, { recursive: true });

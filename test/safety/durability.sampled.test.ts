@@ -6,7 +6,7 @@
  */
 import { SeededRandom } from '@kvstore/std';
 import { amount, eventually, runSeed } from '@kvstore/testing';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
+import { killLeftovers, Member } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const ROUNDS = Number(process.env['ROUNDS'] ?? amount(2, 50, 10));
@@ -44,7 +44,7 @@ interface Stored {
   readonly etag: string | undefined;
 }
 
-async function read(node: NodeProcess, key: string): Promise<Stored> {
+async function read(node: Member, key: string): Promise<Stored> {
   const response = await fetch(node.url(key));
   const value = await response.text();
   if (response.status === 404) return ABSENT;
@@ -57,11 +57,7 @@ async function read(node: NodeProcess, key: string): Promise<Stored> {
 }
 
 /** One write under the condition that the key is as the writer knows it. */
-async function writeOnce(
-  node: NodeProcess,
-  model: KeyModel,
-  value: string | undefined,
-): Promise<void> {
+async function writeOnce(node: Member, model: KeyModel, value: string | undefined): Promise<void> {
   const { etag } = model.acknowledged;
   const headers: Record<string, string> =
     etag === undefined ? { 'if-none-match': '*' } : { 'if-match': etag };
@@ -97,7 +93,7 @@ interface Round {
 }
 
 async function writer(
-  node: NodeProcess,
+  node: Member,
   models: readonly KeyModel[],
   random: SeededRandom,
   state: Round,
@@ -121,7 +117,7 @@ async function writer(
 }
 
 /** After a crash a key holds what was acknowledged, or the cut-off write applied exactly once. */
-async function verify(node: NodeProcess, model: KeyModel): Promise<'kept' | 'applied'> {
+async function verify(node: Member, model: KeyModel): Promise<'kept' | 'applied'> {
   const stored = await read(node, model.key);
   const { acknowledged, unanswered } = model;
   const kept = stored.value === acknowledged.value && stored.version === acknowledged.version;
@@ -147,7 +143,7 @@ test(`${ROUNDS} rounds of concurrent writers and kill -9 lose nothing acknowledg
     Array.from({ length: KEYS_PER_WRITER }, (_k, k) => new KeyModel(`writer-${w}/key-${k}`)),
   );
   const totals = { acknowledged: 0, kept: 0, applied: 0 };
-  let node = await NodeProcess.start({ dataDir: directory.path });
+  let node = await Member.start({ dataDir: directory.path });
   try {
     for (let round = 0; round < ROUNDS; round++) {
       const state: Round = { dead: false, acknowledged: 0 };
@@ -166,7 +162,7 @@ test(`${ROUNDS} rounds of concurrent writers and kill -9 lose nothing acknowledg
       state.dead = true;
       await Promise.all(work);
       totals.acknowledged += state.acknowledged;
-      node = await NodeProcess.start({ dataDir: directory.path });
+      node = await Member.start({ dataDir: directory.path });
       const verdicts = await Promise.all(models.flat().map((model) => verify(node, model)));
       for (const verdict of verdicts) totals[verdict] += 1;
     }

@@ -8,7 +8,7 @@ import { logStreamName } from '@kvstore/contract';
 import { eventually } from '@kvstore/testing';
 import { directoryForAllTests } from '../support/test-directory.ts';
 import { BigValues } from '../support/workloads/big-values.ts';
-import { ClusterProcess } from '../support/cluster-process.ts';
+import { Cluster } from '../support/cluster.ts';
 import { Counter } from '../support/workloads/counter.ts';
 import { becomeAdmin } from '../support/bus/nats-admin.ts';
 
@@ -16,12 +16,12 @@ import { becomeAdmin } from '../support/bus/nats-admin.ts';
 const VALUES = 180;
 
 const directory = directoryForAllTests();
-let cluster: ClusterProcess;
+let cluster: Cluster;
 let counter: Counter;
 let values: BigValues;
 
 beforeAll(async () => {
-  cluster = await ClusterProcess.start({
+  cluster = await Cluster.start({
     dataDir: directory.path,
     args: ['--no-restart'],
     env: { KVSTORE_MEMTABLE_SIZE: '1MB', KVSTORE_LOG_RESERVE: '1MB' },

@@ -2,14 +2,14 @@
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess } from '../support/cluster-process.ts';
+import { Cluster } from '../support/cluster.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const directory = directoryForEachTest();
-let cluster: ClusterProcess;
+let cluster: Cluster;
 
 beforeEach(async () => {
-  cluster = await ClusterProcess.start({ dataDir: directory.path, args: ['--no-restart'] });
+  cluster = await Cluster.start({ dataDir: directory.path, args: ['--no-restart'] });
 });
 
 const processesOf = (node: number): readonly string[] => [`consensus-${node}`, `storage-${node}`];

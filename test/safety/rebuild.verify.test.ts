@@ -7,20 +7,20 @@ import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { directoryForAllTests } from '../support/test-directory.ts';
 import { BigValues } from '../support/workloads/big-values.ts';
-import { ClusterProcess } from '../support/cluster-process.ts';
+import { Cluster } from '../support/cluster.ts';
 import { Counter } from '../support/workloads/counter.ts';
 
 const VALUES = 60;
 
 const directory = directoryForAllTests();
-let cluster: ClusterProcess;
+let cluster: Cluster;
 let counter: Counter;
 let values: BigValues;
 let sources: readonly string[];
 let target: string;
 
 beforeAll(async () => {
-  cluster = await ClusterProcess.start({
+  cluster = await Cluster.start({
     dataDir: directory.path,
     args: ['--no-restart'],
     env: { KVSTORE_MEMTABLE_SIZE: '1MB' },

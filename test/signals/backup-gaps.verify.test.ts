@@ -5,14 +5,14 @@ import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { clockAt, storeSettings, unpackNamedStore } from '../releases/fixtures.ts';
 import { ONE_MEMBER } from '../releases/records/backed-up-store.ts';
-import { ClusterProcess } from '../support/cluster-process.ts';
+import { Cluster } from '../support/cluster.ts';
 import { installedPackage, startInstalled } from '../support/installed-package.ts';
-import type { NodeProcess } from '../support/node-process.ts';
+import type { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { type Period, periodsOf, run, succeed, untilPrinted } from './backup-steps.ts';
 
 type Variables = Readonly<Record<string, string>>;
-type Store = Pick<NodeProcess, 'rest'> & { stop(): Promise<unknown> };
+type Store = Pick<Member, 'rest'> & { stop(): Promise<unknown> };
 
 const WITH_A_GAP = [{ state: 'restorable' }, { state: 'gap' }, { state: 'restorable' }];
 /** After this time, the sessions of stopped gateways have expired. */
@@ -21,8 +21,7 @@ const LATER_MS = 600_000;
 const directory = directoryForEachTest();
 const path = (...names: readonly string[]): string => join(directory.path, ...names);
 const withBackups = (): Variables => ({ KVSTORE_BACKUP_FOLDER: path('backups') });
-const start = (env: Variables): Promise<NodeProcess> =>
-  startInstalled({ dataDir: path('node'), env });
+const start = (env: Variables): Promise<Member> => startInstalled({ dataDir: path('node'), env });
 
 beforeEach(() => mkdirSync(path('backups')));
 
@@ -95,7 +94,7 @@ test('log that is compacted while backups are off is a gap', async () => {
 async function startMember(env: Variables): Promise<Store> {
   const { supervisor: main } = await installedPackage();
   const options = { dataDir: path('cluster'), args: ONE_MEMBER, env, main };
-  const cluster = await ClusterProcess.start(options);
+  const cluster = await Cluster.start(options);
   return { rest: cluster.http[0] as string, stop: () => cluster.stop() };
 }
 

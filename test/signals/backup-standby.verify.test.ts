@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { needs, needsRootOnLinux } from '@kvstore/testing';
 import { releasedNode } from '../releases/fixtures.ts';
 import { installedPackage, startInstalled } from '../support/installed-package.ts';
-import type { NodeProcess } from '../support/node-process.ts';
+import type { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { periodsOf, run, succeed, untilPrinted } from './backup-steps.ts';
 
@@ -14,7 +14,7 @@ const directory = directoryForEachTest();
 const path = (...names: readonly string[]): string => join(directory.path, ...names);
 const env = () => ({ KVSTORE_BACKUP_FOLDER: path('backups') });
 
-async function joinWithoutMount(name: string, first: NodeProcess): Promise<NodeProcess> {
+async function joinWithoutMount(name: string, first: Member): Promise<Member> {
   needsRootOnLinux();
   needs(spawnSync('unshare', ['-m', 'true']).status === 0, 'a mount namespace');
   const own = path(`disk-of-${name}`);

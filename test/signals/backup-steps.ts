@@ -1,8 +1,8 @@
 /** Steps that the suites about backups share. All use the installed package. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { CommandResult } from '../support/cluster-process.ts';
+import type { CommandResult } from '../support/cluster.ts';
 import { runInstalled } from '../support/installed-package.ts';
-import type { NodeProcess } from '../support/node-process.ts';
+import type { Member } from '../support/member.ts';
 
 export type Period = Readonly<Record<'state' | 'from' | 'to', string>>;
 
@@ -10,18 +10,18 @@ const WAIT_MS = 150_000;
 /** The pause between attempts is long, because each attempt starts a process. */
 const PAUSE_MS = 2_000;
 
-export function run({ rest }: Pick<NodeProcess, 'rest'>, words: string): Promise<CommandResult> {
+export function run({ rest }: Pick<Member, 'rest'>, words: string): Promise<CommandResult> {
   return runInstalled(words.split(' '), { KVSTORE_ENDPOINTS: rest });
 }
 
-export async function succeed(node: Pick<NodeProcess, 'rest'>, words: string): Promise<string> {
+export async function succeed(node: Pick<Member, 'rest'>, words: string): Promise<string> {
   const result = await run(node, words);
   expect(result).toEqual({ code: 0, output: expect.any(String) });
   return result.output;
 }
 
 export async function untilPrinted(
-  node: Pick<NodeProcess, 'rest'>,
+  node: Pick<Member, 'rest'>,
   words: string,
   text: RegExp,
 ): Promise<void> {
@@ -34,7 +34,7 @@ export async function untilPrinted(
   expect(output).toMatch(text);
 }
 
-export async function periodsOf(node: Pick<NodeProcess, 'rest'>): Promise<readonly Period[]> {
+export async function periodsOf(node: Pick<Member, 'rest'>): Promise<readonly Period[]> {
   const lines = (await succeed(node, 'backup list --ranges -o json')).trim().split('\n');
   return lines.map((line) => JSON.parse(line) as Period);
 }

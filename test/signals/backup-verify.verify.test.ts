@@ -4,7 +4,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { startInstalled } from '../support/installed-package.ts';
-import type { NodeProcess } from '../support/node-process.ts';
+import type { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { fillDisk, mountTmpfs } from '../support/host/tmpfs.ts';
 import { run, succeed } from './backup-steps.ts';
@@ -20,7 +20,7 @@ async function remount(disk: string, mode: 'ro' | 'rw'): Promise<void> {
   );
 }
 
-async function expectFailure(node: NodeProcess, code: string): Promise<void> {
+async function expectFailure(node: Member, code: string): Promise<void> {
   await succeed(node, `put ${code} 1`);
   const failed = { code: 1, output: expect.stringMatching(`failing[^]*${code}`) };
   expect(await run(node, 'backup verify -o json')).toEqual(failed);

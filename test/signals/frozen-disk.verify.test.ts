@@ -7,10 +7,10 @@ import { freezableDisk } from '../faults/inject/disks.ts';
 import { FaultSite } from '../faults/site.ts';
 import { releasedMain } from '../releases/fixtures.ts';
 import { askSupervisor } from '../../apps/supervisor/src/cluster/control-socket.ts';
-import { type ClusterProcess, EACH_LAYOUT, LAYOUTS } from '../support/cluster-process.ts';
+import { type Cluster, EACH_LAYOUT, LAYOUTS } from '../support/cluster.ts';
 import { installedPackage, runInstalled, startInstalled } from '../support/installed-package.ts';
 import { LoopDisk } from '../support/host/loop-disk.ts';
-import { root } from '../support/node-process.ts';
+import { root } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { periodsOf, succeed, untilPrinted } from './backup-steps.ts';
 
@@ -42,7 +42,7 @@ function untilPage(url: string, text: string): Promise<void> {
   return eventually(() => `${url} has ${text}: ${page}`, hasText, 30_000);
 }
 
-async function expectEachGatewayToServe({ http }: ClusterProcess): Promise<void> {
+async function expectEachGatewayToServe({ http }: Cluster): Promise<void> {
   for (const gateway of http) {
     const url = `${gateway}/api/v1/keys/a`;
     expect((await fetch(url, { method: 'PUT', body: gateway })).ok).toBe(true);

@@ -2,7 +2,7 @@
 import { cpSync, globSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
+import { Cluster, EACH_LAYOUT } from '../support/cluster.ts';
 import { installedPackage, runInstalled, startInstalled } from '../support/installed-package.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
@@ -71,7 +71,7 @@ test.each(EACH_LAYOUT)(
   'a cluster of %s takes writes until a majority has lost its directories',
   async (_, args) => {
     const { supervisor: main } = await installedPackage();
-    const cluster = await ClusterProcess.start({ dataDir, args, main });
+    const cluster = await Cluster.start({ dataDir, args, main });
     const [gateway = ''] = cluster.http;
     const leader = await cluster.leader();
     const remove = (name: string): void =>

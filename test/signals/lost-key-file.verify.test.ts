@@ -4,7 +4,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { installedPackage, runInstalled } from '../support/installed-package.ts';
-import { NodeProcess } from '../support/node-process.ts';
+import { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const directory = directoryForEachTest();
@@ -16,9 +16,9 @@ test.each([
   const [path, key] = [join(directory.path, 'master.key'), randomBytes(32).toString('hex')];
   const program = [(await installedPackage()).kvstore, 'start'] as const;
   const options = { dataDir: directory.path, program, env: { KVSTORE_ENCRYPTION_KEY_FILE: path } };
-  expect((await NodeProcess.startFails(options)).output).toContain('openssl rand');
+  expect((await Member.startFails(options)).output).toContain('openssl rand');
   writeFileSync(path, key);
-  let node = await NodeProcess.start(options);
+  let node = await Member.start(options);
   const kvstore = async (...words: string[]) =>
     (await runInstalled(words, { KVSTORE_ENDPOINTS: node.rest })).output;
 
@@ -33,11 +33,11 @@ test.each([
   expect(await kvstore('export')).toContain('colour');
   await node.stop();
 
-  const { output } = await NodeProcess.startFails(options);
+  const { output } = await Member.startFails(options);
   expect(output).toContain('a new one cannot open');
   expect(output).not.toContain('openssl');
   writeFileSync(path, key);
-  node = await NodeProcess.start(options);
+  node = await Member.start(options);
   expect(await kvstore('get', 'colour')).toContain('blue');
   await node.stop();
 });

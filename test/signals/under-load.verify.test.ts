@@ -11,8 +11,8 @@ import { eventually, needs } from '@kvstore/testing';
 import { firedAlerts } from '../alerts/evaluation.ts';
 import { Recorder, SCRAPE_SECONDS } from '../alerts/recording.ts';
 import { promtool } from '../alerts/rules.ts';
-import { type ClusterFile, LAYOUTS } from '../support/cluster-process.ts';
-import { root } from '../support/node-process.ts';
+import { type ClusterFile, LAYOUTS } from '../support/cluster.ts';
+import { root } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const TEST_MS = 3_600_000;

@@ -2,11 +2,11 @@
 import { Side, stopSides } from '../etcd/migration/sides.ts';
 import { ETCD, Program, testWith } from '../etcd/programs/programs.ts';
 import { installedPackage, runInstalled, startInstalled } from '../support/installed-package.ts';
-import type { NodeProcess } from '../support/node-process.ts';
+import type { Member } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const directory = temporaryDirectory();
-let node: NodeProcess | undefined;
+let node: Member | undefined;
 
 afterAll(async () => {
   await node?.kill();

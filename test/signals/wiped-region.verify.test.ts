@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import { eventually, freePort } from '@kvstore/testing';
 import { type ProcessRegion, startRegions } from '../support/clusters/regions.ts';
 import { installedPackage, runInstalled } from '../support/installed-package.ts';
-import type { NodeProcess } from '../support/node-process.ts';
+import type { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const directory = directoryForEachTest();
@@ -49,7 +49,7 @@ async function run({ url }: ProcessRegion, words: string): Promise<string> {
 }
 
 function untilAlarm(region: ProcessRegion, value: 0 | 1): Promise<void> {
-  const node = region.process as NodeProcess;
+  const node = region.process as Member;
   const line = `\nkvstore_gateway_mirror_two_primaries ${value}`;
   return eventually(
     () => `the alarm is ${value}: ${node.output}`,

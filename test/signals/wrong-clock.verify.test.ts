@@ -9,10 +9,10 @@ import { DAY_MS, HOUR_MS } from '../faults/inject/clocks.ts';
 import { libfaketime, wrongClock } from '../faults/inject/faketime.ts';
 import { SharedSite } from '../faults/shared-site.ts';
 import { aimedAt } from '../faults/victims.ts';
-import { EACH_LAYOUT } from '../support/cluster-process.ts';
+import { EACH_LAYOUT } from '../support/cluster.ts';
 import { fakeClock, setFakeClock } from '../support/host/faketime.ts';
 import { installedPackage, runInstalled, startInstalled } from '../support/installed-package.ts';
-import { killLeftovers } from '../support/node-process.ts';
+import { killLeftovers } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const MONTH_MS = 30 * DAY_MS;

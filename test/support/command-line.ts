@@ -2,7 +2,7 @@
 import { execFile, type ExecFileOptions, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { root } from './node-process.ts';
+import { root } from './member.ts';
 
 export const CLI_MAIN = join(root, 'dist/cli/main.js');
 

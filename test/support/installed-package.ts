@@ -6,14 +6,14 @@ import { mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { CommandResult } from './cluster-process.ts';
-import { type NodeOptions, NodeProcess, root } from './node-process.ts';
+import type { CommandResult } from './cluster.ts';
+import { type MemberOptions, Member, root } from './member.ts';
 import { OFFLINE_AWS } from './offline-aws.ts';
 
 export interface InstalledPackage {
   /** The program `kvstore`. */
   readonly kvstore: string;
-  /** The script of `kvstore cluster`, for the option `main` of `ClusterProcess`. */
+  /** The script of `kvstore cluster`, for the option `main` of `Cluster`. */
   readonly supervisor: string;
 }
 
@@ -27,8 +27,8 @@ export function installedPackage(): Promise<InstalledPackage> {
 }
 
 /** Runs `kvstore start` of the installed package, unless `options` names another program. */
-export async function startInstalled(options: NodeOptions): Promise<NodeProcess> {
-  return NodeProcess.start({ program: [(await installedPackage()).kvstore, 'start'], ...options });
+export async function startInstalled(options: MemberOptions): Promise<Member> {
+  return Member.start({ program: [(await installedPackage()).kvstore, 'start'], ...options });
 }
 
 /** Runs the installed `kvstore`. The output has both stdout and stderr. */

@@ -1,7 +1,7 @@
 /** The code blocks of the manual, which tests run word for word: what users copy has to work. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { root } from './node-process.ts';
+import { root } from './member.ts';
 
 export interface Block {
   readonly heading: string;

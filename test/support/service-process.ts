@@ -6,8 +6,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import type { ClusterProcess } from './cluster-process.ts';
-import { root } from './node-process.ts';
+import type { Cluster } from './cluster.ts';
+import { root } from './member.ts';
 import { OFFLINE_AWS } from './offline-aws.ts';
 
 export type ServiceApp = 'consensus' | 'storage' | 'gateway' | 'node';
@@ -82,7 +82,7 @@ export class ServiceProcess {
 
 /** The environment that `npm run cluster` gives a process of this role and name. */
 export function serviceEnvironment(
-  cluster: ClusterProcess,
+  cluster: Cluster,
   dataDir: string,
   app: ServiceApp,
   name: string,

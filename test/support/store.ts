@@ -3,8 +3,8 @@
  * against a cluster of each layout.
  */
 import { freePort } from '@kvstore/testing';
-import { ClusterProcess, killLeftoverClusters, type Layout, LAYOUTS } from './cluster-process.ts';
-import { killLeftovers, NodeProcess } from './node-process.ts';
+import { Cluster, killLeftoverClusters, type Layout, LAYOUTS } from './cluster.ts';
+import { killLeftovers, Member } from './member.ts';
 import { temporaryDirectory } from './temporary-directory.ts';
 
 export type StoreKind = 'npm start' | Layout;
@@ -78,7 +78,7 @@ async function startNode(dataDir: string, variables: Variables): Promise<Running
     KVSTORE_GRPC_PORT: String(await freePort()),
     KVSTORE_METRICS_PORT: String(await freePort()),
   };
-  let node = await NodeProcess.start({ dataDir, env });
+  let node = await Member.start({ dataDir, env });
   const { rest, grpc, metrics } = node;
   return {
     endpoints: [rest],
@@ -86,14 +86,14 @@ async function startNode(dataDir: string, variables: Variables): Promise<Running
     metrics,
     restart: async () => {
       await node.kill();
-      node = await NodeProcess.start({ dataDir, env });
+      node = await Member.start({ dataDir, env });
     },
     stop: () => node.stop(),
   };
 }
 
 async function startCluster(dataDir: string, layout: Layout, env: Variables): Promise<Running> {
-  const cluster = await ClusterProcess.start({ dataDir, args: LAYOUTS[layout], env });
+  const cluster = await Cluster.start({ dataDir, args: LAYOUTS[layout], env });
   const [grpc = ''] = cluster.grpc;
   const [first = ''] = cluster.processesOf('gateway');
   return {

@@ -4,8 +4,8 @@
  * that must run before this cleanup above the call.
  */
 import { TcpProxy } from '@kvstore/testing';
-import { killLeftoverClusters } from './cluster-process.ts';
-import { killLeftovers } from './node-process.ts';
+import { killLeftoverClusters } from './cluster.ts';
+import { killLeftovers } from './member.ts';
 import { killLeftoverServices } from './service-process.ts';
 import { temporaryDirectory } from './temporary-directory.ts';
 

@@ -8,8 +8,8 @@ import { text } from 'node:stream/consumers';
 import { eventually } from '@kvstore/testing';
 import { preloaded } from '../faults/preloaded/preloaded.ts';
 import { writeSetting } from '../faults/preloaded/settings.ts';
-import { ClusterProcess, LAYOUTS } from '../support/cluster-process.ts';
-import { type NodeOptions, NodeProcess, root } from '../support/node-process.ts';
+import { Cluster, LAYOUTS } from '../support/cluster.ts';
+import { type MemberOptions, Member, root } from '../support/member.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
 
 const THREADS = 4;
@@ -19,7 +19,7 @@ const WAIT_MS = 60_000;
 const directory = directoryForAllTests();
 const newFolder = (): string => mkdtempSync(join(directory.path, 'node-'));
 
-function optionsWith(more: Partial<NodeOptions> = {}): NodeOptions {
+function optionsWith(more: Partial<MemberOptions> = {}): MemberOptions {
   const env = { ...WITH_THREADS, KVSTORE_ETCD_PORT: '0', ...more.env };
   return { dataDir: newFolder(), ...more, env };
 }
@@ -46,11 +46,11 @@ function send(url: string, method = 'GET', body = '') {
 const onEachThread = (url: string) => Array.fromAsync({ length: THREADS }, () => send(url));
 
 describe('a single node', () => {
-  let node: NodeProcess;
+  let node: Member;
   const addressOf = (port: string) => ({ http: node.rest, grpc: node.grpc })[port] ?? node.etcd;
   beforeAll(async () => {
     const args = ['--tls-enabled=false', '--tls-cert-file=unused'];
-    node = await NodeProcess.start(optionsWith({ args }));
+    node = await Member.start(optionsWith({ args }));
   });
 
   async function untilOpen(port: string, each: number): Promise<void> {
@@ -76,7 +76,7 @@ describe('a single node', () => {
 
   test('keeps a second node off its port', async () => {
     const args = [`--grpc-port=${portOf(node.grpc)}`];
-    const { code, output } = await NodeProcess.startFails(optionsWith({ args }));
+    const { code, output } = await Member.startFails(optionsWith({ args }));
     expect([code, output]).toEqual([1, expect.stringMatching(/in use.*grpc_port/)]);
   });
 
@@ -121,7 +121,7 @@ test('a node without free file descriptors logs that, and leaks no connection', 
   const limit = 256;
   const main = join(root, 'dist/standalone/main.js');
   const program = ['prlimit', `--nofile=${limit}`, process.execPath, main] as const;
-  const node = await NodeProcess.start(optionsWith({ program }));
+  const node = await Member.start(optionsWith({ program }));
   const sockets = Array.from({ length: limit }, () =>
     connect(portOf(node.rest), '127.0.0.1').on('error', () => undefined),
   );
@@ -139,7 +139,7 @@ test('a node without free file descriptors logs that, and leaks no connection', 
 
 test('a thread that dies ends the node', async () => {
   const folder = newFolder();
-  const node = await NodeProcess.start(optionsWith({ env: preloaded(folder, 'thread-fault') }));
+  const node = await Member.start(optionsWith({ env: preloaded(folder, 'thread-fault') }));
   writeSetting(folder, 'thread-fault', 'throw');
   expect(await node.exited()).toBe(1);
   expect(node.output).toContain('a fault of the test');
@@ -147,7 +147,7 @@ test('a thread that dies ends the node', async () => {
 
 test('a member is not ready on any thread after SIGUSR2, and is killed when a thread hangs', async () => {
   const dataDir = newFolder();
-  const cluster = await ClusterProcess.start({
+  const cluster = await Cluster.start({
     dataDir: join(dataDir, 'data'),
     args: ['--no-restart', ...LAYOUTS.nodes],
     env: { ...WITH_THREADS, ...preloaded(dataDir, 'thread-fault') },

@@ -9,7 +9,7 @@ import { SignJWT } from 'jose';
 import { Authority, withOpenssl } from '../support/certificates.ts';
 import { runCli } from '../support/command-line.ts';
 import { HeldConnection } from '../support/held-connection.ts';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
+import { killLeftovers, Member } from '../support/member.ts';
 import { startReceiver } from '../support/peers/otlp-receiver.ts';
 import { hasSlapd, PEOPLE, startSlapd } from '../support/peers/slapd.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
@@ -25,7 +25,7 @@ const as = (name: string, password = PASSWORD) => ({
 const everywhere = (value: unknown) => Array.from({ length: THREADS }, () => value);
 
 const ends: (() => unknown)[] = [];
-let node: NodeProcess;
+let node: Member;
 let threads: Threads;
 
 afterEach(async () => {
@@ -44,7 +44,7 @@ function replaceFile(name: string, content: string): string {
 async function startNode(config: object): Promise<void> {
   const base = { gateway_threads: THREADS, auth_token_file: replaceFile('token', TOKEN) };
   replaceFile('kvstore.yaml', JSON.stringify({ ...base, ...config }));
-  node = await NodeProcess.start({ dataDir: folder.path });
+  node = await Member.start({ dataDir: folder.path });
 }
 
 /** Connections that stay open are spread evenly. */

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, freePort } from '@kvstore/testing';
-import { root } from '../../../test/support/node-process.ts';
+import { root } from '../../../test/support/member.ts';
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
 
 export const hasTraefik = spawnSync('which', ['traefik']).status === 0;

@@ -16,7 +16,7 @@ import { NodeDisk, openSegmentedLog } from '@kvstore/disk';
 import { asStartError, systemClock, systemTimers } from '@kvstore/lifecycle';
 import { acquireDirectoryLock } from '@kvstore/sqlite';
 import { longTest } from '@kvstore/testing';
-import { killLeftovers, NodeProcess } from '../../../test/support/node-process.ts';
+import { killLeftovers, Member } from '../../../test/support/member.ts';
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
 import { mountTmpfs } from '../../../test/support/host/tmpfs.ts';
 import { recover } from './recover.ts';
@@ -30,10 +30,10 @@ let dataDir: string;
 
 beforeAll(async () => {
   template = temporaryDirectory();
-  const first = await NodeProcess.start({ dataDir: template.path });
+  const first = await Member.start({ dataDir: template.path });
   await put(first, 'stored');
   await first.stop();
-  const second = await NodeProcess.start({ dataDir: template.path });
+  const second = await Member.start({ dataDir: template.path });
   await put(second, 'logged');
   await second.kill();
 });
@@ -49,7 +49,7 @@ afterEach(() => {
 afterAll(() => template.remove());
 
 /** Returns the revision. */
-async function put(node: NodeProcess, key: string): Promise<number> {
+async function put(node: Member, key: string): Promise<number> {
   const answer = await fetch(node.url(key), { method: 'PUT', body: key });
   expect(answer.status).toBe(201);
   return Number(answer.headers.get('etag')?.replaceAll('"', ''));
@@ -94,7 +94,7 @@ function contentOf(folder: string): readonly string[] {
 
 /** Returns the revision of a new write. */
 async function expectServed(keys: Readonly<Record<string, number>>): Promise<number> {
-  const node = await NodeProcess.start({ dataDir: directory.path });
+  const node = await Member.start({ dataDir: directory.path });
   for (const [key, status] of Object.entries(keys)) {
     expect([key, (await fetch(node.url(key))).status]).toEqual([key, status]);
   }
@@ -154,7 +154,7 @@ test('for an older copy, recovery warns that writes may be missing, and keeps th
 test('the volume of a Compose node gets the recipe for Compose, and is refused there without --member', async () => {
   rmSync(dataDir, { recursive: true });
   const env = { KVSTORE_CLUSTER: 'compose', KVSTORE_NODE_ID: 'node-2b' };
-  const node = await NodeProcess.start({ dataDir: directory.path, env });
+  const node = await Member.start({ dataDir: directory.path, env });
   await put(node, 'stored');
   await node.stop();
   asMember('node-2b');
@@ -206,7 +206,7 @@ longTest()('interrupted between any two steps, nothing starts until it is run ag
       return;
     }
     if (steps > 0) {
-      const { output } = await NodeProcess.startFails({ dataDir: directory.path });
+      const { output } = await Member.startFails({ dataDir: directory.path });
       expect(output).toMatch(/^kvstore: a recovery of .* was interrupted.*recover.*--yes\n$/);
       expect(await run({ isConfirmed: false })).toContain('interrupted');
     }

@@ -9,7 +9,7 @@ import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
 import { clockAt, releasesWith, unpackNamedStore } from '../../releases/fixtures.ts';
 import { FLUSHES, ROUNDS } from '../../releases/records/unsealed-cluster.ts';
-import { ClusterProcess, EACH_LAYOUT } from '../../support/cluster-process.ts';
+import { Cluster, EACH_LAYOUT } from '../../support/cluster.ts';
 import { kvstore } from '../../support/command-line.ts';
 import {
   encryptionOf,
@@ -37,10 +37,10 @@ beforeEach(() => {
   key = newKeyFile(directory.path, 'master.key');
 });
 
-const restOf = (cluster: ClusterProcess): string => cluster.http[0] as string;
+const restOf = (cluster: Cluster): string => cluster.http[0] as string;
 
 async function started(args: readonly string[], env: Readonly<Record<string, string>>) {
-  const cluster = await ClusterProcess.start({ dataDir, args, env: { ...FLUSHES, ...env } });
+  const cluster = await Cluster.start({ dataDir, args, env: { ...FLUSHES, ...env } });
   await cluster.untilEqual();
   return cluster;
 }
@@ -55,7 +55,7 @@ test.each(EACH_LAYOUT)(
       KVSTORE_BACKUP_KEY: randomBytes(32).toString('base64'),
     };
     // `started` is not used, so that the first writes come as early as possible.
-    let cluster = await ClusterProcess.start({
+    let cluster = await Cluster.start({
       dataDir,
       args: [...args, '--encryption-key-file', key],
       env: { ...FLUSHES, ...env },

@@ -20,7 +20,7 @@ import {
   reseal,
   writeMarkers,
 } from '../../support/stored/encrypted-data.ts';
-import { killLeftovers, NodeProcess } from '../../support/node-process.ts';
+import { killLeftovers, Member } from '../../support/member.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { hasVault, Vault } from '../../support/peers/vault.ts';
 import { codeOf } from '../../support/quick-start.ts';
@@ -267,7 +267,7 @@ test(
     };
     const arnIn = (region: string): string => `arn:aws:kms:${region}:123456789012:key/1`;
     const startIn = (region: string, ...more: string[]) =>
-      NodeProcess.start({
+      Member.start({
         dataDir: directory.path,
         env,
         args: ['--encryption-kms-key', arnIn(region), ...more],

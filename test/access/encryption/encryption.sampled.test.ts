@@ -13,7 +13,7 @@ import {
   reseal,
   writeMarkers,
 } from '../../support/stored/encrypted-data.ts';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Member } from '../../support/member.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 
 const directory = directoryForEachTest();
@@ -25,12 +25,12 @@ beforeEach(() => {
   key = newKeyFile(directory.path, 'master.key');
 });
 
-const start = (...args: readonly string[]): Promise<NodeProcess> =>
-  NodeProcess.start({ dataDir: directory.path, args });
+const start = (...args: readonly string[]): Promise<Member> =>
+  Member.start({ dataDir: directory.path, args });
 
 /** Returns the one-line error of a node that refuses to start. */
 async function refusal(...args: readonly string[]): Promise<string> {
-  const { code, output } = await NodeProcess.startFails({ dataDir: directory.path, args });
+  const { code, output } = await Member.startFails({ dataDir: directory.path, args });
   expect([code, output]).toEqual([1, expect.stringMatching(/^kvstore: .*\n$/)]);
   return output;
 }
@@ -136,7 +136,7 @@ longTest()(
     await node.kill();
     const program = [process.execPath, CLI_MAIN, 'recover', '--yes'] as const;
     const recover = (...args: readonly string[]) =>
-      NodeProcess.startFails({ dataDir: directory.path, program, args });
+      Member.startFails({ dataDir: directory.path, program, args });
     expect(await recover()).toEqual({
       code: 1,
       output: expect.stringContaining('KEY_UNAVAILABLE'),
@@ -181,8 +181,8 @@ longTest()(
       KVSTORE_BACKUP_FOLDER: backups,
       KVSTORE_BACKUP_KEY: randomBytes(32).toString('base64'),
     };
-    const startWith = (file: string): Promise<NodeProcess> =>
-      NodeProcess.start({ dataDir: directory.path, env, args: ['--encryption-key-file', file] });
+    const startWith = (file: string): Promise<Member> =>
+      Member.start({ dataDir: directory.path, env, args: ['--encryption-key-file', file] });
     const rounds = Array.from({ length: 12 }, (_, round) => String(round));
     let node = await startWith(key);
     for (const round of rounds) await writeMarkers(node.rest, round);
@@ -230,12 +230,12 @@ longTest()(
     });
     const other = newKeyFile(directory.path, 'other.key');
     for (const args of [[], ['--encryption-key-file', other]]) {
-      const { code, output } = await NodeProcess.startFails(joining(...args));
+      const { code, output } = await Member.startFails(joining(...args));
       expect([code, output]).toEqual([1, expect.stringContaining('this node cannot join')]);
       expect((await kvstore(first.rest, 'member', 'list')).output).not.toContain('node-2');
       expect(readdirSync(dataDir)).toEqual([]);
     }
-    const second = await NodeProcess.start(joining('--encryption-key-file', key));
+    const second = await Member.start(joining('--encryption-key-file', key));
     await eventually('it votes', () => second.output.includes('and votes'), 60_000);
     await expectMarkers(second.rest, 'first');
     expect(await second.stop()).toBe(0);

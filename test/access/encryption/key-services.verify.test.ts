@@ -7,11 +7,7 @@ import { existsSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import {
-  ClusterProcess,
-  EACH_LAYOUT,
-  killLeftoverClusters,
-} from '../../support/cluster-process.ts';
+import { Cluster, EACH_LAYOUT, killLeftoverClusters } from '../../support/cluster.ts';
 import { kvstore } from '../../support/command-line.ts';
 import {
   encryptionOf,
@@ -23,7 +19,7 @@ import {
   writeMarkers,
 } from '../../support/stored/encrypted-data.ts';
 import { hasMoto, Kms } from '../../support/peers/kms.ts';
-import { killLeftovers, NodeProcess } from '../../support/node-process.ts';
+import { killLeftovers, Member } from '../../support/member.ts';
 import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { hasVault, Vault } from '../../support/peers/vault.ts';
@@ -57,7 +53,7 @@ async function startVault(): Promise<Vault> {
 /** No write is retried, so `stop` rejects if a request has failed. */
 async function clusterWithWriters(env: Readonly<Record<string, string>>) {
   const dataDir = join(directory.path, 'data');
-  const cluster = await ClusterProcess.start({
+  const cluster = await Cluster.start({
     dataDir,
     args: ['--layout', 'nodes'],
     env: { ...OFTEN, ...env },
@@ -117,7 +113,7 @@ withVault(
     const vault = await startVault();
     const options = { dataDir: directory.path, env: vault.variables };
     await vault.stop();
-    expect(await NodeProcess.startFails(options)).toEqual({
+    expect(await Member.startFails(options)).toEqual({
       code: 1,
       output: expect.stringMatching(/^kvstore: Vault at .*ECONNREFUSED.*\(KEY_UNAVAILABLE\).*\n$/),
     });
@@ -126,13 +122,13 @@ withVault(
     await vault.unseal();
 
     const file = newKeyFile(directory.path, 'master.key');
-    let node = await NodeProcess.start({ ...options, env: { KVSTORE_ENCRYPTION_KEY_FILE: file } });
+    let node = await Member.start({ ...options, env: { KVSTORE_ENCRYPTION_KEY_FILE: file } });
     await writeMarkers(node.rest, 'file');
     await node.stop();
-    node = await NodeProcess.start({ ...options, args: ['--encryption-previous', file] });
+    node = await Member.start({ ...options, args: ['--encryption-previous', file] });
     await reseal(node.rest);
     await node.kill();
-    node = await NodeProcess.start(options);
+    node = await Member.start(options);
     await expectMarkers(node.rest, 'file');
     await node.stop();
 
@@ -148,7 +144,7 @@ withVault(
       STEP_MS,
     );
     await vault.post('transit/keys/kvstore');
-    expect(await NodeProcess.startFails(options)).toEqual({
+    expect(await Member.startFails(options)).toEqual({
       code: 1,
       output: expect.stringMatching(
         /^kvstore: .*cannot decrypt.*vault:transit\/kvstore:v1.*still need.*\n$/,
@@ -168,10 +164,10 @@ withVault(
   async () => {
     const vault = await startVault();
     const options = { dataDir: directory.path, env: vault.variables };
-    let node = await NodeProcess.start(options);
+    let node = await Member.start(options);
     await writeMarkers(node.rest, 'flushed');
     await node.stop();
-    node = await NodeProcess.start(options);
+    node = await Member.start(options);
     await writeMarkers(node.rest, 'logged');
 
     await vault.deleteKey();
@@ -179,7 +175,7 @@ withVault(
     await vault.post('transit/keys/kvstore');
     await reseal(node.rest);
     await node.kill();
-    node = await NodeProcess.start(options);
+    node = await Member.start(options);
     await expectMarkers(node.rest, 'flushed', 'logged');
     expect(withoutKey.output).toContain('the reseal is incomplete');
     expect(withoutKey.code).not.toBe(0);
@@ -196,7 +192,7 @@ withVault.each(EACH_LAYOUT)(
       args,
       env: { ...OFTEN, ...vault.variables },
     };
-    const cluster = await ClusterProcess.start(options);
+    const cluster = await Cluster.start(options);
     await cluster.untilEqual();
     const rest = cluster.http[0] as string;
     const { warnings: warningsAtStart } = await encryptionOf(rest);
@@ -219,7 +215,7 @@ withVault.each(EACH_LAYOUT)(
     await resealAfterAlarm();
 
     await cluster.stop();
-    const restarted = await ClusterProcess.start(options);
+    const restarted = await Cluster.start(options);
     await restarted.untilEqual();
     await expectMarkers(restarted.http[0] as string, 'deleted', 'retired');
   },
@@ -237,7 +233,7 @@ test(
       KVSTORE_ENCRYPTION_VAULT_KEY: 'kvstore',
       KVSTORE_ENCRYPTION_VAULT_TOKEN_FILE: newKeyFile(directory.path, 'token'),
     };
-    expect(await NodeProcess.startFails({ dataDir: directory.path, env })).toEqual({
+    expect(await Member.startFails({ dataDir: directory.path, env })).toEqual({
       code: 1,
       output: expect.stringMatching(/^kvstore: Vault at .*no answer within 10000 ms.*\n$/),
     });

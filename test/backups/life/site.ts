@@ -11,12 +11,12 @@ import {
 import { join } from 'node:path';
 import { runCli } from '../../support/command-line.ts';
 import { newKeyFile } from '../../support/stored/encrypted-data.ts';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Member } from '../../support/member.ts';
 import { loginOf, StoreApi, TOKEN } from './store-api.ts';
 
 export interface Node {
   readonly folder: string;
-  readonly process: NodeProcess;
+  readonly process: Member;
   readonly api: StoreApi;
 }
 
@@ -71,14 +71,14 @@ export class BackupSite {
       KVSTORE_BACKUP_COPY_FOLDER: this.#copyPlace,
       KVSTORE_AUTH_TOKEN_FILE: this.#tokenFile,
     };
-    const process = await NodeProcess.start({ dataDir: folder, env, args });
+    const process = await Member.start({ dataDir: folder, env, args });
     return { folder, process, api: new StoreApi(process.rest, `Bearer ${TOKEN}`) };
   }
 
   async startWithoutBackups(folder: string): Promise<Node> {
     const { KVSTORE_BACKUP_KEY_FILE: _, ...keys } = this.#keyVariables;
     const env = { ...keys, KVSTORE_AUTH_TOKEN_FILE: this.#tokenFile, KVSTORE_BACKUP_TYPE: 'none' };
-    const process = await NodeProcess.start({ dataDir: folder, env });
+    const process = await Member.start({ dataDir: folder, env });
     return { folder, process, api: new StoreApi(process.rest, `Bearer ${TOKEN}`) };
   }
 
@@ -89,7 +89,7 @@ export class BackupSite {
       KVSTORE_BACKUP_FOLDER: this.#place,
       KVSTORE_OPEN_ACCESS: 'true',
     };
-    const process = await NodeProcess.start({ dataDir: folder, env, args });
+    const process = await Member.start({ dataDir: folder, env, args });
     return { folder, process, api: new StoreApi(process.rest, undefined, loginOf('ann')) };
   }
 

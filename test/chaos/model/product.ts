@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { KvClient } from '@kvstore/client';
 import { NEWEST_VERSION, releasedPackage } from '../../releases/fixtures.ts';
-import { root } from '../../support/node-process.ts';
+import { root } from '../../support/member.ts';
 
 export interface Product {
   /** The folder with the programs of the server. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually, freePort } from '@kvstore/testing';
 import { z } from 'zod';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Member } from '../../support/member.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { collectReports } from './reports.ts';
 import { SilentSocket } from './silent-socket.ts';
@@ -16,7 +16,7 @@ const [TOKEN, PASSWORD] = ['the-token-of-the-administrator-0123456789', 'a passw
 
 test('a program starts from the cache while the store is down, and catches up', async () => {
   const env = { KVSTORE_HTTP_PORT: String(await freePort()) };
-  const start = (name: string) => NodeProcess.start({ dataDir: join(directory.path, name), env });
+  const start = (name: string) => Member.start({ dataDir: join(directory.path, name), env });
   const cacheFile = join(directory.path, 'cache');
   let node = await start('store');
   await using kv = new KvClient(node.rest, { timeout: '1m' });
@@ -56,7 +56,7 @@ test('a program starts from the cache while the store is down, and catches up', 
 test('a refusal fails the start despite the cache, and is reported after the start', async () => {
   const env = { KVSTORE_AUTH_TOKEN_FILE: join(directory.path, 'token') };
   writeFileSync(env.KVSTORE_AUTH_TOKEN_FILE, TOKEN);
-  const { rest } = await NodeProcess.start({ dataDir: join(directory.path, 'data'), env });
+  const { rest } = await Member.start({ dataDir: join(directory.path, 'data'), env });
   await using admin = new KvClient(rest, { token: TOKEN, timeout: '1m' });
   const permit = (prefixes: readonly string[]) =>
     admin.call('RoleSet', {

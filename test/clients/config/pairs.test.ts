@@ -4,7 +4,7 @@ import { eventually, TcpProxy } from '@kvstore/testing';
 import { z } from 'zod';
 import { HOUR_MS, shiftClocks } from '../../faults/inject/clocks.ts';
 import { preloaded } from '../../faults/preloaded/preloaded.ts';
-import { ClusterProcess, LAYOUTS } from '../../support/cluster-process.ts';
+import { Cluster, LAYOUTS } from '../../support/cluster.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { collectReports } from './reports.ts';
 
@@ -15,7 +15,7 @@ const TEST_MS = 300_000;
 test(
   'no reader sees a mixed pair in 500 transactions, across killed gateways and a compaction',
   async () => {
-    const cluster = await ClusterProcess.start({
+    const cluster = await Cluster.start({
       dataDir: directory.path,
       args: LAYOUTS.services,
       env: preloaded(directory.path, 'clock'),

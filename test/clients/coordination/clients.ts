@@ -1,6 +1,6 @@
 /** Gives each test clients of one shared node, in a namespace of its own. */
 import { type Fetch, KvClient, type KvClientOptions, KvError } from '@kvstore/client';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Member } from '../../support/member.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
 /** Errors that would be outages if they came from a lock or a completion. */
@@ -20,10 +20,10 @@ export interface Clients {
 export function useClients(): Clients {
   const directory = temporaryDirectory();
   const open: KvClient[] = [];
-  let node: NodeProcess;
+  let node: Member;
   let tests = 0;
   beforeAll(async () => {
-    node = await NodeProcess.start({ dataDir: directory.path });
+    node = await Member.start({ dataDir: directory.path });
   });
   afterEach(async () => {
     tests++;

@@ -5,7 +5,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { NodeProcess, root } from '../../support/node-process.ts';
+import { Member, root } from '../../support/member.ts';
 import { directoryForAllTests } from '../../support/test-directory.ts';
 import { CALLS } from './calls.ts';
 
@@ -21,10 +21,10 @@ const HEAP_GROWTH_BYTES_MAX = 900_000;
 const BURST_FACTOR_MAX = { heap: 15, cpu: 25 };
 
 const directory = directoryForAllTests();
-let node: NodeProcess;
+let node: Member;
 
 beforeAll(async () => {
-  node = await NodeProcess.start({ dataDir: directory.path });
+  node = await Member.start({ dataDir: directory.path });
 });
 
 async function run(program: string, ...words: (string | number)[]): Promise<Sample[]> {

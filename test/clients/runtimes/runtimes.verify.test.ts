@@ -8,7 +8,7 @@ import { runInNewContext } from 'node:vm';
 import { KvClient } from '@kvstore/client';
 import { eventually, freePort, needs } from '@kvstore/testing';
 import { build, type BuildOptions } from 'esbuild';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Member } from '../../support/member.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
 const SEEN = {
@@ -26,12 +26,12 @@ const SEEN = {
 const SEEN_WITHOUT_CAUSES = { ...SEEN, unsent: 'COMMIT_UNKNOWN' };
 
 const directory = temporaryDirectory();
-let node: NodeProcess;
+let node: Member;
 let kv: KvClient;
 let closedUrl: string;
 
 beforeAll(async () => {
-  node = await NodeProcess.start({ dataDir: join(directory.path, 'node') });
+  node = await Member.start({ dataDir: join(directory.path, 'node') });
   kv = new KvClient(node.rest);
   closedUrl = `http://127.0.0.1:${await freePort()}`;
 });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { RESTORING_FOLDER, STANDALONE_FOLDER } from '@kvstore/config';
 import { eventually } from '@kvstore/testing';
 import { runCli } from '../../support/command-line.ts';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Member } from '../../support/member.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { Machine } from './machine.ts';
 import { type Way, WAYS } from './ways.ts';
@@ -31,7 +31,7 @@ const refusal = (text: string) => ({ stderr: expect.stringContaining(text) as st
 async function formerStore(): Promise<string> {
   mkdirSync(backupFolder());
   const env = { KVSTORE_BACKUP_FOLDER: backupFolder() };
-  const node = await NodeProcess.start({ dataDir: directory.path, env });
+  const node = await Member.start({ dataDir: directory.path, env });
   await fetch(node.url('kept'), { method: 'PUT', body: 'the value' });
   await runCli(['backup', 'now', '--endpoints', node.rest, '--timeout', '2m']);
   await node.stop();

@@ -1,7 +1,7 @@
 /** One node with its data becomes a cluster, by the commands in the reference. */
 import { join } from 'node:path';
-import { ClusterProcess } from '../../support/cluster-process.ts';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Cluster } from '../../support/cluster.ts';
+import { Member } from '../../support/member.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 
 const directory = directoryForEachTest();
@@ -13,15 +13,15 @@ test('what one node has acknowledged is in the cluster that it becomes, also wit
       headers: { 'idempotency-key': key },
       body: key,
     });
-  const node = await NodeProcess.start({ dataDir: directory.path });
+  const node = await Member.start({ dataDir: directory.path });
   const keys = Array.from({ length: 50 }, (_, i) => `key-${i}`);
   const answers = await Promise.all(keys.map(async (key) => (await put(node.rest, key)).json()));
   await node.kill();
 
   const dataDir = join(directory.path, 'data');
-  const adopted = await ClusterProcess.commandOn(dataDir, 'adopt');
+  const adopted = await Cluster.commandOn(dataDir, 'adopt');
   expect(adopted).toEqual({ code: 0, output: expect.stringContaining('node-1') as string });
-  const cluster = await ClusterProcess.start({ dataDir });
+  const cluster = await Cluster.start({ dataDir });
   for (const words of [['add'], ['add'], ['remove', 'node-1']]) {
     expect(await cluster.command(...words)).toMatchObject({ code: 0 });
   }

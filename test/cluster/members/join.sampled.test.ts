@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, longTest } from '@kvstore/testing';
 import { anyFreePorts } from '../../../apps/supervisor/src/cluster/port-plan.ts';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Member } from '../../support/member.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 
 interface Members {
@@ -23,19 +23,19 @@ const folderOf = (name: string): string => {
   return path;
 };
 
-const start = (name: string, ...args: readonly string[]): Promise<NodeProcess> =>
-  NodeProcess.start({ dataDir: folderOf(name), args });
+const start = (name: string, ...args: readonly string[]): Promise<Member> =>
+  Member.start({ dataDir: folderOf(name), args });
 
-const put = (node: NodeProcess, key: string, value: string, headers = {}): Promise<Response> =>
+const put = (node: Member, key: string, value: string, headers = {}): Promise<Response> =>
   fetch(node.url(key), { method: 'PUT', body: value, headers });
 
 /** Returns undefined if the node does not answer. */
-async function members(node: NodeProcess): Promise<Members | undefined> {
+async function members(node: Member): Promise<Members | undefined> {
   const answer = await fetch(`${node.rest}/api/v1/admin/members`).catch(() => undefined);
   return answer?.ok === true ? ((await answer.json()) as Members) : undefined;
 }
 
-async function untilVoters(node: NodeProcess, count: number): Promise<void> {
+async function untilVoters(node: Member, count: number): Promise<void> {
   await eventually(`${count} members vote`, async () => {
     const list = await members(node);
     return list?.members.filter(({ role }) => role === 'voter').length === count;
@@ -108,7 +108,7 @@ longTest()(
   async () => {
     const names = ['node-1', 'node-2'];
     const elsewhere = async (): Promise<string[]> => (await anyFreePorts(2)).map(String);
-    const expectAt = async (node: NodeProcess, ports: readonly string[]): Promise<void> => {
+    const expectAt = async (node: Member, ports: readonly string[]): Promise<void> => {
       await untilVoters(node, 2);
       expect((await members(node))?.members).toMatchObject(
         names.map((name, at) => ({ node: name, address: `127.0.0.1:${ports[at]}` })),
@@ -139,7 +139,7 @@ longTest()(
   async () => {
     const place = ['--backup-folder', folderOf('backups')];
     const ask = async (
-      node: NodeProcess,
+      node: Member,
       path: string,
       method = 'GET',
     ): Promise<Record<string, unknown>> => {
@@ -148,14 +148,14 @@ longTest()(
       );
       return answer?.ok === true ? ((await answer.json()) as Record<string, unknown>) : {};
     };
-    const untilStatus = (node: NodeProcess, backups: object): Promise<unknown> =>
+    const untilStatus = (node: Member, backups: object): Promise<unknown> =>
       eventually(
         `status has ${JSON.stringify(backups)}`,
         async () =>
           JSON.stringify((await ask(node, 'status'))['backups']) ===
           JSON.stringify({ ...backups, troubles: [] }),
       );
-    const remove = async (asked: NodeProcess, name: string): Promise<unknown> => {
+    const remove = async (asked: Member, name: string): Promise<unknown> => {
       let answer: Record<string, unknown> = {};
       await eventually(`${name} is removed`, async () => {
         answer = await ask(asked, `members/${name}`, 'DELETE');
@@ -163,8 +163,7 @@ longTest()(
       });
       return answer['warning'];
     };
-    const metricsOf = async (node: NodeProcess): Promise<string> =>
-      (await fetch(node.metrics)).text();
+    const metricsOf = async (node: Member): Promise<string> => (await fetch(node.metrics)).text();
     const first = await start('a', ...place);
     const third = await start('c', '--join', first.rest);
     await untilVoters(third, 2);
@@ -192,7 +191,7 @@ longTest()(
 longTest()('data beside that of a cluster stays where it is, and the node goes on', async () => {
   const first = await start('a');
   mkdirSync(join(folderOf('a'), 'data/node-1'));
-  const refused = await NodeProcess.startFails({
+  const refused = await Member.startFails({
     dataDir: folderOf('b'),
     args: ['--join', first.rest],
   });
@@ -203,12 +202,12 @@ longTest()('data beside that of a cluster stays where it is, and the node goes o
 longTest()('a node with data of its own, and one that nothing lets in, say so', async () => {
   const alone = await start('a');
   await alone.stop();
-  const own = await NodeProcess.startFails({
+  const own = await Member.startFails({
     dataDir: folderOf('a'),
     args: ['--join', 'http://127.0.0.1:9'],
   });
   expect(own.output).toContain('has data already');
-  const bad = await NodeProcess.startFails({
+  const bad = await Member.startFails({
     dataDir: folderOf('b'),
     args: ['--join', 'nowhere'],
   });

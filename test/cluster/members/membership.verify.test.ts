@@ -6,15 +6,15 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess } from '../../support/cluster-process.ts';
+import { Cluster } from '../../support/cluster.ts';
 import { directoryForAllTests } from '../../support/test-directory.ts';
 import { Counter } from '../../support/workloads/counter.ts';
 
 const directory = directoryForAllTests();
-let cluster: ClusterProcess;
+let cluster: Cluster;
 
 beforeAll(async () => {
-  cluster = await ClusterProcess.start({ dataDir: directory.path });
+  cluster = await Cluster.start({ dataDir: directory.path });
 });
 
 async function command(...words: readonly string[]): Promise<string> {
@@ -108,7 +108,7 @@ test('setting a priority reports when it takes effect, even against a transfer, 
 test('the next start has the current members', async () => {
   const counter = new Counter(cluster, 'after the next start');
   await cluster.stop();
-  cluster = await ClusterProcess.start({ dataDir: directory.path });
+  cluster = await Cluster.start({ dataDir: directory.path });
   expect(cluster.names('consensus')).toEqual(['consensus-1', 'consensus-3', 'consensus-6']);
   await counter.advance();
   expect(await voters()).toEqual(['node-1', 'node-3', 'node-6']);

@@ -1,6 +1,6 @@
 /** A sole founder that has lost its disk, while the cluster that it once founded still exists. */
 import { NatsServer } from '@kvstore/testing';
-import { eachLayout } from '../../support/cluster-process.ts';
+import { eachLayout } from '../../support/cluster.ts';
 import { killLeftoverServices } from '../../support/service-process.ts';
 import { SingleFounderCluster } from '../../support/clusters/single-founder-cluster.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';

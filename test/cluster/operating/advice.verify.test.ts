@@ -4,10 +4,10 @@
  */
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess, EACH_LAYOUT } from '../../support/cluster-process.ts';
+import { Cluster, EACH_LAYOUT } from '../../support/cluster.ts';
 import { runCli } from '../../support/command-line.ts';
 import { manyKey, putMany } from '../../support/workloads/many-keys.ts';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Member } from '../../support/member.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 
 const KEYS = 10_000;
@@ -19,7 +19,7 @@ function kvstore(endpoint: string, ...words: readonly string[]) {
 }
 
 /** Reads all keys out of order, and returns the share of the lookups that hit the cache. */
-async function readAll(node: NodeProcess): Promise<number> {
+async function readAll(node: Member): Promise<number> {
   const kv = new KvClient(node.rest, { timeout: '60s' });
   for (let from = 0; from < KEYS; from += 500) {
     const keys = Array.from({ length: 500 }, (_, i) => manyKey('k', ((from + i) * 7_919) % KEYS));
@@ -29,7 +29,7 @@ async function readAll(node: NodeProcess): Promise<number> {
 }
 
 /** The rule counts the misses of the last minute, so the reads continue while the command starts. */
-async function adviseUnderLoad(node: NodeProcess): Promise<string> {
+async function adviseUnderLoad(node: Member): Promise<string> {
   let hasEnded = false;
   const advising = kvstore(node.rest, 'advise', '--timeout', '60s').finally(
     () => (hasEnded = true),
@@ -43,8 +43,8 @@ async function adviseUnderLoad(node: NodeProcess): Promise<string> {
 }
 
 test('the advised size of the cache ends the misses, and the finding', async () => {
-  const start = (size: string): Promise<NodeProcess> =>
-    NodeProcess.start({
+  const start = (size: string): Promise<Member> =>
+    Member.start({
       dataDir: directory.path,
       env: { KVSTORE_BLOCK_CACHE_SIZE: size, KVSTORE_TUNING: 'auto' },
     });
@@ -67,7 +67,7 @@ test('the advised size of the cache ends the misses, and the finding', async () 
 
 test.each(EACH_LAYOUT)('in the layout %s, each node is tuned and advised', async (_, args) => {
   const env = { KVSTORE_TUNING: 'auto', KVSTORE_MEMORY_LIMIT: '100MB' };
-  const cluster = await ClusterProcess.start({ dataDir: directory.path, args, env });
+  const cluster = await Cluster.start({ dataDir: directory.path, args, env });
   const endpoint = cluster.http[0] as string;
   const kv = new KvClient(endpoint);
   const nodes = ['node-1', 'node-2', 'node-3'];

@@ -2,8 +2,8 @@
 import { randomBytes } from 'node:crypto';
 import { KvClient } from '@kvstore/client';
 import { eventually, longTest, some } from '@kvstore/testing';
-import { ClusterProcess, killLeftoverClusters, LAYOUTS } from '../../support/cluster-process.ts';
-import { killLeftovers, NodeProcess } from '../../support/node-process.ts';
+import { Cluster, killLeftoverClusters, LAYOUTS } from '../../support/cluster.ts';
+import { killLeftovers, Member } from '../../support/member.ts';
 import {
   type ReceivedSpan,
   startGrpcReceiver,
@@ -41,11 +41,11 @@ describe.each(some(['one node', 'services', 'nodes'] as const, 1))('%s', (layout
     };
     const dataDir = directory.path;
     if (layout === 'one node') {
-      const node = await NodeProcess.start({ dataDir, env });
+      const node = await Member.start({ dataDir, env });
       gateway = node.rest;
       metrics = async () => (await fetch(node.metrics)).text();
     } else {
-      const cluster = await ClusterProcess.start({ dataDir, env, args: LAYOUTS[layout] });
+      const cluster = await Cluster.start({ dataDir, env, args: LAYOUTS[layout] });
       gateway = cluster.http[0]!;
       metrics = () => cluster.metrics(cluster.processWith('storage-1'));
     }
@@ -165,7 +165,7 @@ longTest()(
       KVSTORE_TRACING_SAMPLE_RATE: '1',
       OTEL_EXPORTER_OTLP_TIMEOUT: '100',
     };
-    const node = await NodeProcess.start({ dataDir: directory.path, env });
+    const node = await Member.start({ dataDir: directory.path, env });
     try {
       expect((await fetch(node.url('a'), { method: 'PUT', body: 'a' })).status).toBe(201);
       await eventually('the log tells', () =>
@@ -191,7 +191,7 @@ longTest()(
       KVSTORE_TRACING_SAMPLE_RATE: '1',
     };
     try {
-      const node = await NodeProcess.start({ dataDir: directory.path, env });
+      const node = await Member.start({ dataDir: directory.path, env });
       await fetch(node.url('a'));
       await eventually('the log has the hint', () =>
         node.output.includes(`used as given: try ${receiver.url}/otlp/v1/traces`),

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { eventually, longTest, some } from '@kvstore/testing';
 import { Authority } from '@kvstore/tls/authority';
-import { killLeftovers, NodeProcess } from '../../support/node-process.ts';
+import { killLeftovers, Member } from '../../support/member.ts';
 import { startGrpcReceiver, startReceiver } from '../../support/peers/otlp-receiver.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 
@@ -15,13 +15,13 @@ afterEach(() => {
   receiver.close();
 });
 
-function startNode(variables: Readonly<Record<string, string>>): Promise<NodeProcess> {
+function startNode(variables: Readonly<Record<string, string>>): Promise<Member> {
   const env = {
     OTEL_EXPORTER_OTLP_ENDPOINT: receiver.url,
     OTEL_TRACES_SAMPLER: 'always_on',
     ...variables,
   };
-  return NodeProcess.start({ dataDir: directory.path, env });
+  return Member.start({ dataDir: directory.path, env });
 }
 
 test.each(some(['http/protobuf', 'grpc'], 1))(

@@ -7,7 +7,7 @@ import { Dice, eventually, runSeed } from '@kvstore/testing';
 import { LiveQueryModel } from '../../../apps/gateway/test/watch/live-query-model.test-support.ts';
 import { preloaded } from '../../faults/preloaded/preloaded.ts';
 import { writeSetting } from '../../faults/preloaded/settings.ts';
-import { ClusterProcess, eachLayout } from '../../support/cluster-process.ts';
+import { Cluster, eachLayout } from '../../support/cluster.ts';
 import { kvstore } from '../../support/command-line.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 
@@ -21,7 +21,7 @@ const directory = directoryForEachTest();
 const portOf = (address = ''): number => Number(address.split(':').at(-1));
 
 async function restart(
-  cluster: ClusterProcess,
+  cluster: Cluster,
   names: readonly string[],
   whileDown?: () => void,
 ): Promise<void> {
@@ -31,7 +31,7 @@ async function restart(
   await cluster.untilReady(WAIT_MS);
 }
 
-async function run(cluster: ClusterProcess, command: string): Promise<string> {
+async function run(cluster: Cluster, command: string): Promise<string> {
   const { code, output } = await kvstore(cluster.http[0]!, ...command.split(' '));
   if (code !== 0) throw new Error(`${command}: ${output}`);
   return output;
@@ -42,7 +42,7 @@ test.each(eachLayout({ inCi: 'nodes' }))(
   async (_layout, flags) => {
     const backups = join(directory.path, 'backups');
     mkdirSync(backups);
-    const cluster = await ClusterProcess.start({
+    const cluster = await Cluster.start({
       dataDir: join(directory.path, 'data'),
       args: ['--no-restart', ...flags],
       env: { ...preloaded(directory.path, 'clock'), KVSTORE_BACKUP_FOLDER: backups },

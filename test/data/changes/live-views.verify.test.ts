@@ -9,7 +9,7 @@ import { HISTORY_AGE_MS_MIN } from '@kvstore/state-machine';
 import { Dice, eventually, runSeed } from '@kvstore/testing';
 import { preloaded } from '../../faults/preloaded/preloaded.ts';
 import { writeSetting } from '../../faults/preloaded/settings.ts';
-import { ClusterProcess, EACH_LAYOUT } from '../../support/cluster-process.ts';
+import { Cluster, EACH_LAYOUT } from '../../support/cluster.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { LiveViewer, PREFIX, type Transport } from '../../support/workloads/live-viewers.ts';
 
@@ -33,7 +33,7 @@ class ViewedKeysWriter {
   readonly changes: string[] = [];
   readonly #dice: Dice;
 
-  constructor(cluster: ClusterProcess, seed: number) {
+  constructor(cluster: Cluster, seed: number) {
     this.kv = new KvClient(cluster.http, { timeout: '60s' });
     this.#dice = new Dice(seed);
   }
@@ -78,7 +78,7 @@ class ViewedKeysWriter {
   }
 }
 
-async function killLeader(cluster: ClusterProcess, dice: Dice): Promise<void> {
+async function killLeader(cluster: Cluster, dice: Dice): Promise<void> {
   const leader = await cluster.leader();
   await sleep(dice.below(WRITES_PER_STEP * WRITE_PAUSE_MS));
   await cluster.kill(leader);
@@ -86,7 +86,7 @@ async function killLeader(cluster: ClusterProcess, dice: Dice): Promise<void> {
   await cluster.untilReady(WAIT_MS);
 }
 
-async function restartAll(cluster: ClusterProcess, dice: Dice): Promise<void> {
+async function restartAll(cluster: Cluster, dice: Dice): Promise<void> {
   const names = cluster.processesOf('consensus', 'storage', 'gateway', 'nats');
   await cluster.kill(...dice.shuffled(names));
   for (const name of dice.shuffled(names)) await cluster.startAgain(name);
@@ -94,7 +94,7 @@ async function restartAll(cluster: ClusterProcess, dice: Dice): Promise<void> {
 }
 
 /** One gateway is back long before the quorum. Meanwhile the clocks advance, because recent history cannot be compacted. */
-async function longOutage(cluster: ClusterProcess): Promise<void> {
+async function longOutage(cluster: Cluster): Promise<void> {
   const names = cluster.processesOf('consensus', 'storage', 'gateway');
   const first = cluster.processWith('gateway-1');
   await cluster.kill(...names);
@@ -114,7 +114,7 @@ test.each(EACH_LAYOUT)(
   `%s, SEED=${SEED}: every view ends equal to the store, and resuming delivers each change once`,
   async (_layout, flags) => {
     const dice = new Dice(SEED);
-    const cluster = await ClusterProcess.start({
+    const cluster = await Cluster.start({
       dataDir: join(directory.path, 'data'),
       args: ['--no-restart', ...flags],
       env: preloaded(directory.path, 'clock'),

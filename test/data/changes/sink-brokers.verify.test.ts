@@ -1,7 +1,7 @@
 /** Sinks of real clusters to JetStream and Kafka, while gateway, leader and broker are killed. */
 import { hasKcat } from '../../../libs/features/src/sinks/worker/destinations/kafka-mock.test-support.ts';
 import { jetstreamReceiver, kafkaReceiver } from '../../support/peers/broker-receivers.ts';
-import { EACH_LAYOUT } from '../../support/cluster-process.ts';
+import { EACH_LAYOUT } from '../../support/cluster.ts';
 import { expectEveryChangeDespiteKills } from '../../support/workloads/sink-under-kills.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 

@@ -10,14 +10,14 @@ import { connect } from 'nats';
 import { eventually, freePort, NatsServer, needs } from '@kvstore/testing';
 import { hasNginx, Nginx } from '../../../apps/gateway/test-support/nginx.ts';
 import { runInstalled, startInstalled } from '../../support/installed-package.ts';
-import type { NodeProcess } from '../../support/node-process.ts';
+import type { Member } from '../../support/member.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
 const BACKLOG = 1_000;
 const EVENT_MS = 20;
 const secret = `whsec_${randomBytes(32).toString('base64')}`;
 const stopSteps: (() => unknown)[] = [];
-let node: NodeProcess;
+let node: Member;
 
 afterEach(async () => {
   for (const step of stopSteps.splice(0).toReversed()) await step();

@@ -10,7 +10,7 @@ import {
 } from '../../../clients/typescript/examples/sink-copy.ts';
 import { backUp, restore } from '../../releases/records/backups.ts';
 import { kvstore } from '../../support/command-line.ts';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Member } from '../../support/member.ts';
 import { type Receiver, webhookReceiver } from '../../support/peers/sink-receiver.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 
@@ -31,7 +31,7 @@ async function start(name: string) {
     KVSTORE_BACKUP_FOLDER: backupsOf(name),
     KVSTORE_SINK_DESTINATIONS: JSON.stringify([{ name: 'hook', ...receiver.destination }]),
   };
-  const node = await NodeProcess.start({ dataDir: join(directory.path, name), env });
+  const node = await Member.start({ dataDir: join(directory.path, name), env });
   return { name, node, kv: new KvClient(node.rest, { timeout: '60s' }) };
 }
 

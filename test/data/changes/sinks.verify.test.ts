@@ -1,5 +1,5 @@
 /** Sinks of real clusters, whose processes and receivers are killed. */
-import { eachLayout } from '../../support/cluster-process.ts';
+import { eachLayout } from '../../support/cluster.ts';
 import { webhookReceiver } from '../../support/peers/sink-receiver.ts';
 import { expectEveryChangeDespiteKills } from '../../support/workloads/sink-under-kills.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';

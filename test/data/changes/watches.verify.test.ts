@@ -2,7 +2,7 @@
 import { eventually } from '@kvstore/testing';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { BusyWriters } from '../../support/workloads/busy-writers.ts';
-import { ClusterProcess, EACH_LAYOUT } from '../../support/cluster-process.ts';
+import { Cluster, EACH_LAYOUT } from '../../support/cluster.ts';
 import { closeLeftoverWatchers, Watchers } from '../../support/workloads/watchers.ts';
 
 const KILLS = 12;
@@ -15,7 +15,7 @@ test.each(EACH_LAYOUT)(
   '%s: every watcher receives exactly the history, through a dozen kills',
   async (_layout, flags) => {
     const args = ['--no-restart', ...flags];
-    const cluster = await ClusterProcess.start({ dataDir: directory.path, args });
+    const cluster = await Cluster.start({ dataDir: directory.path, args });
     const prefixes = Array.from({ length: 1_000 }, (_, i) => `p${i}/`);
     const watchers = new Watchers(cluster);
     await watchers.add('grpc', [...prefixes, ...Array.from({ length: 10 }, () => '')]);

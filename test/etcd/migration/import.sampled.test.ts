@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { longTest } from '@kvstore/testing';
 import { Authority } from '../../support/certificates.ts';
-import { root } from '../../support/node-process.ts';
+import { root } from '../../support/member.ts';
 import { blocksOf, codeOf } from '../../support/quick-start.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { ETCD, ETCDCTL, Program, testWith } from '../programs/programs.ts';

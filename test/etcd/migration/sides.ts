@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { freePort } from '@kvstore/testing';
 import { type EtcdAnswer, EtcdClient } from '../../../apps/gateway/test-support/etcd-client.ts';
 import { CLI_MAIN } from '../../support/command-line.ts';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Member } from '../../support/member.ts';
 import { ETCD, Program, stopPrograms } from '../programs/programs.ts';
 
 export const ALL = { key: btoa('\0'), range_end: btoa('\0') };
@@ -43,7 +43,7 @@ export class Side {
   static async store(folder: string, env = {}, scheme = 'http'): Promise<Side> {
     const port = String(await freePort());
     const side = new Side(`${scheme}://127.0.0.1:${port}`, async () => {
-      const node = await NodeProcess.start({ dataDir: folder, env, args: ['--etcd-port', port] });
+      const node = await Member.start({ dataDir: folder, env, args: ['--etcd-port', port] });
       return () => node.kill();
     });
     return side.restart();

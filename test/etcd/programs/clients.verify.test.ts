@@ -1,12 +1,12 @@
 /** `etcdctl` and the `etcd3` package on a cluster of services. */
 import { once } from 'node:events';
 import { Etcd3 } from 'etcd3';
-import type { ClusterProcess } from '../../support/cluster-process.ts';
+import type { Cluster } from '../../support/cluster.ts';
 import { directoryForAllTests } from '../../support/test-directory.ts';
 import { ETCDCTL, Program, startCluster, stopPrograms, testWith } from './programs.ts';
 
 const directory = directoryForAllTests();
-let cluster: ClusterProcess;
+let cluster: Cluster;
 
 beforeAll(async () => {
   cluster = await startCluster(directory.path, 'services');

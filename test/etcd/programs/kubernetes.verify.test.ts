@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { setTimeout as passed } from 'node:timers/promises';
 import { eventually, freePort } from '@kvstore/testing';
 import { ControlPlane } from '../../deploy/control-plane.ts';
-import type { Layout } from '../../support/cluster-process.ts';
-import { NodeProcess } from '../../support/node-process.ts';
+import type { Layout } from '../../support/cluster.ts';
+import { Member } from '../../support/member.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { Program, startCluster, stopPrograms, testWith } from './programs.ts';
 
@@ -25,7 +25,7 @@ describe('kube-apiserver (needs it, curl, jq and openssl in PATH)', () => {
   };
 
   test('runs on one node', async () => {
-    const node = await NodeProcess.start({ dataDir: directory.path, args: ['--etcd-port', '0'] });
+    const node = await Member.start({ dataDir: directory.path, args: ['--etcd-port', '0'] });
     expect(await (await check([node.etcd])).result()).toBe(ALL_HELD);
   });
 

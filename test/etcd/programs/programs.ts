@@ -3,7 +3,7 @@ import { type ChildProcess, spawn, type SpawnOptions, spawnSync } from 'node:chi
 import { once } from 'node:events';
 import { dirname, join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess, type Layout, LAYOUTS } from '../../support/cluster-process.ts';
+import { Cluster, type Layout, LAYOUTS } from '../../support/cluster.ts';
 
 export const ETCD = process.env['ETCD_BIN'] ?? 'etcd';
 export const ETCDCTL = join(dirname(ETCD), 'etcdctl');
@@ -70,7 +70,7 @@ export class Program {
   }
 }
 
-export function startCluster(folder: string, layout: Layout): Promise<ClusterProcess> {
+export function startCluster(folder: string, layout: Layout): Promise<Cluster> {
   const args = [...LAYOUTS[layout], '--etcd-port', '0'];
-  return ClusterProcess.start({ dataDir: join(folder, 'cluster'), args });
+  return Cluster.start({ dataDir: join(folder, 'cluster'), args });
 }

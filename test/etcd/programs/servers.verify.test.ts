@@ -5,14 +5,14 @@ import { chmodSync, globSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Etcd3 } from 'etcd3';
 import { freePort, freeUdpPort } from '@kvstore/testing';
-import type { ClusterProcess } from '../../support/cluster-process.ts';
+import type { Cluster } from '../../support/cluster.ts';
 import { directoryForAllTests } from '../../support/test-directory.ts';
 import { Program, startCluster, stopPrograms, testWith } from './programs.ts';
 
 const [POSTGRES_BIN = ''] = globSync('/usr/lib/postgresql/*/bin');
 
 const directory = directoryForAllTests();
-let cluster: ClusterProcess;
+let cluster: Cluster;
 let etcd: Etcd3;
 
 beforeAll(async () => {

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually, freePort } from '@kvstore/testing';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Member } from '../../support/member.ts';
 import type { Fault, Target } from '../fault.ts';
 import { ONE_NODE } from '../flags.ts';
 import { DAY_MS, HOUR_MS, settableClocks, shiftClocks } from '../inject/clocks.ts';
@@ -25,9 +25,9 @@ const absentReceiver: Need = async ({ setVariables }) => {
 };
 
 /** The cluster's peer: a single node, which has no peer of its own. */
-const otherRegion: Need<NodeProcess> = async ({ folder, setVariables, onStop }) => {
+const otherRegion: Need<Member> = async ({ folder, setVariables, onStop }) => {
   const dataDir = join(folder, 'other-region');
-  const region = await NodeProcess.start({ dataDir });
+  const region = await Member.start({ dataDir });
   onStop(() => region.kill());
   setVariables({ KVSTORE_MIRROR_PEER: region.rest });
   return region;

@@ -12,7 +12,7 @@ import {
   replaceMember,
   transferLeadership,
 } from '../../../apps/supervisor/src/commands/member-commands.ts';
-import type { ClusterProcess } from '../../support/cluster-process.ts';
+import type { Cluster } from '../../support/cluster.ts';
 import { type Target, withFault } from '../fault.ts';
 import { aimedAt, nodeOf } from '../victims.ts';
 import { kill, leaderAfter } from './processes.ts';
@@ -87,7 +87,7 @@ export async function changeMembersUnderKills(target: Target): Promise<void> {
 }
 
 /** The result is valid for one command only: the gateways may be gone at the next one. */
-function memberCommands(cluster: ClusterProcess): MemberCommands {
+function memberCommands(cluster: Cluster): MemberCommands {
   return {
     admin: new AdminClient(cluster.file.gateways),
     addNode: async (name, replaces) => {

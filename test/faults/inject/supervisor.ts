@@ -3,16 +3,13 @@ import {
   askSupervisor,
   type ControlRequest,
 } from '../../../apps/supervisor/src/cluster/control-socket.ts';
-import type { ClusterProcess } from '../../support/cluster-process.ts';
+import type { Cluster } from '../../support/cluster.ts';
 
 /**
  * Sends the supervisor a request of the command line, without the CPU time of another Node.js process.
  * Returns the name of a node that was added.
  */
-export async function ask(
-  cluster: ClusterProcess,
-  request: ControlRequest,
-): Promise<string | undefined> {
+export async function ask(cluster: Cluster, request: ControlRequest): Promise<string | undefined> {
   const reply = await askSupervisor(join(cluster.dataDir, 'cluster'), request);
   if (reply?.kind === 'done') return reply.node;
   throw new Error(`${JSON.stringify(request)}: ${reply?.reason ?? 'no supervisor'}`);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { CLI_MAIN } from '../../support/command-line.ts';
-import { NodeProcess, root } from '../../support/node-process.ts';
+import { Member, root } from '../../support/member.ts';
 import { directoryForAllTests } from '../../support/test-directory.ts';
 
 export type Session = ReturnType<typeof sessionForTests>;
@@ -19,11 +19,11 @@ export function sessionForTests(port: number) {
   const directory = directoryForAllTests();
   const rest = `http://127.0.0.1:${port}`;
   const kv = new KvClient(rest);
-  let node: NodeProcess;
+  let node: Member;
 
   const startNode = async (): Promise<void> => {
     const env = { KVSTORE_HTTP_PORT: String(port) };
-    node = await NodeProcess.start({ dataDir: directory.path, env });
+    node = await Member.start({ dataDir: directory.path, env });
   };
   const killNode = (): Promise<void> => node.kill();
   beforeAll(startNode);

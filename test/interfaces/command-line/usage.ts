@@ -5,7 +5,7 @@ import { KvClient } from '@kvstore/client';
 import { freePort } from '@kvstore/testing';
 import { CLI_MAIN } from '../../support/command-line.ts';
 import { MIB } from '../../support/workloads/large-value.ts';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Member } from '../../support/member.ts';
 import { linuxTest, type Session } from './session.ts';
 
 export function testUsage(session: Session): void {
@@ -99,7 +99,7 @@ export function testUsage(session: Session): void {
   });
 
   test('a command sends nothing to endpoints of unrelated stores, whichever is first', async () => {
-    const other = await NodeProcess.start({ dataDir: mkdtempSync(file('unrelated')) });
+    const other = await Member.start({ dataDir: mkdtempSync(file('unrelated')) });
     const [wrongFirst, wrongLast] = [`${other.rest},${rest}`, `${rest},${other.rest}`];
     expect(codeOf(`put k v --endpoints ${wrongFirst}`)).toBe('WRONG_STORE');
     expect(codeOf(`top --endpoints ${wrongLast}`)).toBe('WRONG_STORE');

@@ -19,7 +19,7 @@ import { methods } from '@kvstore/features/etcd/api';
 import { encodeCursor } from '@kvstore/service';
 import { ByteWriter } from '@kvstore/std';
 import { some } from '@kvstore/testing';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Member } from '../../support/member.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { jsonOf, protobufOf, restRequestOf, withBase64 } from './encoding.ts';
 import { rootFields } from './graphql-fields.ts';
@@ -52,12 +52,12 @@ const INTERNAL = /^(500|grpc 13)$/;
 const ETCD_REFUSAL = /"code":2[,}]/;
 
 const directory = directoryForEachTest();
-let node: NodeProcess;
+let node: Member;
 
 beforeEach(async () => {
   const backups = join(directory.path, 'backups');
   mkdirSync(backups);
-  node = await NodeProcess.start({
+  node = await Member.start({
     dataDir: directory.path,
     args: ['--etcd-port', '0', '--backup-folder', backups],
   });

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { transformSync } from 'esbuild';
-import { root } from '../../support/node-process.ts';
+import { root } from '../../support/member.ts';
 import { blocksOf } from '../../support/quick-start.ts';
 import type { Store } from '../../support/store.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';

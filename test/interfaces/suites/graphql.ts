@@ -13,7 +13,7 @@ import {
   printSchema,
 } from 'graphql';
 import { createClient } from 'graphql-ws';
-import { root } from '../../support/node-process.ts';
+import { root } from '../../support/member.ts';
 import { codeOf } from '../../support/quick-start.ts';
 import type { Store } from '../../support/store.ts';
 

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { transformSync } from 'esbuild';
 import { KvClient } from '@kvstore/client';
-import { root } from '../../support/node-process.ts';
+import { root } from '../../support/member.ts';
 import { codeOf } from '../../support/quick-start.ts';
 import type { Store } from '../../support/store.ts';
 

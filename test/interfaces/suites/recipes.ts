@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { transformSync } from 'esbuild';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
-import { root } from '../../support/node-process.ts';
+import { root } from '../../support/member.ts';
 import { codeOf } from '../../support/quick-start.ts';
 import type { Store } from '../../support/store.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';

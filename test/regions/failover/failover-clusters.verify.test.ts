@@ -1,7 +1,7 @@
 /** Failover between two clusters of three nodes. */
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
-import { type ClusterProcess, LAYOUTS } from '../../support/cluster-process.ts';
+import { type Cluster, LAYOUTS } from '../../support/cluster.ts';
 import { WitnessedRegions } from '../../support/clusters/witnessed-regions.ts';
 import { directoryForAllTests } from '../../support/test-directory.ts';
 
@@ -18,7 +18,7 @@ test('the standby of a killed primary serves after its wait, and says which writ
     env: { KVSTORE_FAILOVER_PROMISE: `${LEASE_MS}ms`, KVSTORE_FAILOVER_WAIT: `${WAIT_MS}ms` },
   }));
   const [east, west] = sites.regions;
-  const [first, second] = [east.process as ClusterProcess, west.process as ClusterProcess];
+  const [first, second] = [east.process as Cluster, west.process as Cluster];
   await using kv = new KvClient([...second.http, ...first.http]);
   const copied = await kv.put('copied', 'a');
   await west.catchUp();

@@ -10,7 +10,7 @@ import { eventually, TcpProxy } from '@kvstore/testing';
 import { errorDetails, GrpcTestClient } from '../../../apps/gateway/test-support/grpc-client.ts';
 import { Authority, withOpenssl } from '../../support/certificates.ts';
 import { CLI_MAIN } from '../../support/command-line.ts';
-import { killLeftovers, NodeProcess } from '../../support/node-process.ts';
+import { killLeftovers, Member } from '../../support/member.ts';
 import { codeOf } from '../../support/quick-start.ts';
 import { type ProcessRegion, startRegions } from '../../support/clusters/regions.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
@@ -67,7 +67,7 @@ async function startWitness(authority: Authority): Promise<Record<string, string
   const dataDir = join(cwd, 'witness');
   const tokenFile = fileWith('witness-token', 'token-of-the-witness-0123456789\n');
   const env = { ...secured('witness', authority), KVSTORE_AUTH_TOKEN_FILE: tokenFile };
-  const { rest } = await NodeProcess.start({ dataDir, env });
+  const { rest } = await Member.start({ dataDir, env });
   expect(rest).toMatch(/^https:/);
   return {
     KVSTORE_FAILOVER_WITNESS: rest,
@@ -101,7 +101,7 @@ async function putByGrpc(
   ca: Buffer,
   fields: Record<string, string>,
 ): Promise<string> {
-  const port = Number((region.process as NodeProcess).grpc.split(':').at(-1));
+  const port = Number((region.process as Member).grpc.split(':').at(-1));
   const grpc = new GrpcTestClient(port, credentials.createSsl(ca));
   const metadata = new Metadata();
   for (const [name, value] of Object.entries(fields)) metadata.set(name, value);

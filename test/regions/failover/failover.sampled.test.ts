@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { type Fetch, KvClient } from '@kvstore/client';
 import { eventually, longTest } from '@kvstore/testing';
 import { runCli } from '../../support/command-line.ts';
-import { NodeProcess, root } from '../../support/node-process.ts';
+import { Member, root } from '../../support/member.ts';
 import { pythonWith } from '../../support/peers/python.ts';
 import type { ProcessRegion } from '../../support/clusters/regions.ts';
 import { failoverOf, WitnessedRegions } from '../../support/clusters/witnessed-regions.ts';
@@ -162,6 +162,6 @@ longTest().each([
     ...wrong,
   };
   const env = JSON.parse(JSON.stringify(given)) as Record<string, string>;
-  const { code, output } = await NodeProcess.startFails({ dataDir: directory.path, env });
+  const { code, output } = await Member.startFails({ dataDir: directory.path, env });
   expect([code === 0, output]).toEqual([false, expect.stringContaining(message)]);
 });

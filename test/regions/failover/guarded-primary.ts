@@ -8,7 +8,7 @@ import { eventually, TcpProxy } from '@kvstore/testing';
 import { portOf, type Proxied, proxied } from '../../faults/inject/dependencies.ts';
 import type { Need, Preparation, FaultSite } from '../../faults/site.ts';
 import { startInstalled } from '../../support/installed-package.ts';
-import type { NodeProcess } from '../../support/node-process.ts';
+import type { Member } from '../../support/member.ts';
 
 export type Variables = Readonly<Record<string, string>>;
 type Fields = Record<string, unknown>;
@@ -58,12 +58,12 @@ export class GuardedPrimary {
   /** The acknowledged writes, in the order of their answers. */
   readonly acks: Ack[] = [];
   readonly site: FaultSite;
-  readonly standby: NodeProcess;
+  readonly standby: Member;
   readonly #client: HttpClient;
   readonly #headers: Variables;
   #isStopped = false;
 
-  private constructor(site: FaultSite, standby: NodeProcess, env: Variables) {
+  private constructor(site: FaultSite, standby: Member, env: Variables) {
     const { KVSTORE_AUTH_TOKEN_FILE: tokenFile } = env;
     const [ca, cert, key] = ['CA', 'CERT', 'KEY']
       .map((kind) => env[`KVSTORE_MIRROR_${kind}_FILE`])

@@ -14,7 +14,7 @@ import type { Need, FaultSite } from '../../faults/site.ts';
 import { everyProcess } from '../../faults/victims.ts';
 import { fakeClock, setFakeClock } from '../../support/host/faketime.ts';
 import { startInstalled } from '../../support/installed-package.ts';
-import type { NodeProcess } from '../../support/node-process.ts';
+import type { Member } from '../../support/member.ts';
 import { otherSites, type Variables } from './guarded-primary.ts';
 
 /** A proxy, and the port to which it leads when it is repaired. */
@@ -127,7 +127,7 @@ function refuse(...routes: readonly Route[]): Repair {
   return async () => routes.forEach(restore);
 }
 
-function replace(route: Route, store: NodeProcess): Repair {
+function replace(route: Route, store: Member): Repair {
   route.proxy.redirect(portOf(store.rest));
   route.proxy.cut();
   return () => {
@@ -176,7 +176,7 @@ function withEdge(inject: (target: Target) => Promise<Repair>): Injector {
   };
 }
 
-async function startStore(site: FaultSite, variables: Variables): Promise<NodeProcess> {
+async function startStore(site: FaultSite, variables: Variables): Promise<Member> {
   const dataDir = mkdtempSync(join(site.folder, 'store-'));
   const store = await startInstalled({ dataDir, env: variables });
   site.provided(otherSites).beforeStop(() => store.kill());

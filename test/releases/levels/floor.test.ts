@@ -2,7 +2,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { LEVEL_FLOOR } from '@kvstore/state-machine';
-import { root } from '../../support/node-process.ts';
+import { root } from '../../support/member.ts';
 
 type Sources = ReadonlyMap<string, string>;
 

@@ -2,7 +2,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import ts from 'typescript';
-import { root } from '../../support/node-process.ts';
+import { root } from '../../support/member.ts';
 
 export function clientNames(): readonly string[] {
   return [

@@ -7,7 +7,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { REMOVED_OPTIONS } from '@kvstore/config';
-import { root } from '../../support/node-process.ts';
+import { root } from '../../support/member.ts';
 import { clientNames } from './client-names.ts';
 import { commandNames } from './command-names.ts';
 

@@ -1,8 +1,8 @@
 /** A single node, or the only member of a cluster, that has made an encrypted backup and was stopped. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { ClusterProcess } from '../../support/cluster-process.ts';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Cluster } from '../../support/cluster.ts';
+import { Member } from '../../support/member.ts';
 import { storeSettings } from '../fixtures.ts';
 import { backUp } from './backups.ts';
 import { removeRunFiles } from './killed-cluster.ts';
@@ -16,7 +16,7 @@ export async function recordBackedUpNode(
 ): Promise<{ readonly timeMs: number }> {
   mkdirSync(join(folder, 'backups'));
   const env = storeSettings(folder, 'plain');
-  const node = await NodeProcess.start({ dataDir: join(folder, 'node'), program, env });
+  const node = await Member.start({ dataDir: join(folder, 'node'), program, env });
   await backUp(node.rest);
   await node.stop();
   return { timeMs: Date.now() };
@@ -30,7 +30,7 @@ export async function recordBackedUpMember(
   mkdirSync(join(folder, 'backups'));
   const dataDir = join(folder, 'cluster');
   const env = storeSettings(folder, 'plain');
-  const cluster = await ClusterProcess.start({ dataDir, args: ONE_MEMBER, env, main: supervisor });
+  const cluster = await Cluster.start({ dataDir, args: ONE_MEMBER, env, main: supervisor });
   await backUp(cluster.http[0] as string);
   await cluster.stop();
   removeRunFiles(dataDir);

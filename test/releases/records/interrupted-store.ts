@@ -4,7 +4,7 @@
  */
 import { request } from 'node:http';
 import { eventually } from '@kvstore/testing';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Member } from '../../support/member.ts';
 import { senderTo } from './every-record.ts';
 
 /** Each has one key. Counting that many takes longer than stopping the node. */
@@ -46,18 +46,18 @@ export async function recordInterruptedStore(
   program: readonly [string, ...string[]],
   dataDir: string,
 ): Promise<{ readonly timeMs: number }> {
-  const setQuota = ({ rest }: NodeProcess, prefix: string, timeout = '10s') =>
+  const setQuota = ({ rest }: Member, prefix: string, timeout = '10s') =>
     anonymousSenderTo(rest)('PUT', `admin/folder-quotas/default?timeout=${timeout}`, {
       prefix,
       bytes: 2_000_000,
     });
 
-  let node = await NodeProcess.start({ dataDir, program });
+  let node = await Member.start({ dataDir, program });
   await setQuota(node, 'files/');
   await senderTo(node.rest)('PUT', 'keys/files/ann/large', { body: LARGE_VALUE, login: null });
   await killDuringUpload(node);
 
-  node = await NodeProcess.start({ dataDir, program });
+  node = await Member.start({ dataDir, program });
   const send = anonymousSenderTo(node.rest);
   await setQuota(node, 'orgs/');
   for (let first = 0; first < FOLDERS; first += BATCH_KEYS) {
@@ -75,7 +75,7 @@ export async function recordInterruptedStore(
   return { timeMs: Date.now() };
 }
 
-async function killDuringUpload(node: NodeProcess): Promise<void> {
+async function killDuringUpload(node: Member): Promise<void> {
   const headers = { 'content-length': 4 * UPLOADED_BYTES };
   const upload = request(node.url('files/bea/unfinished'), { method: 'PUT', headers });
   const broken = new Promise((resolve) => upload.once('error', resolve));

@@ -4,7 +4,7 @@
  */
 import type { Job, KvClient, Queue } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Member } from '../../support/member.ts';
 import type { ClientLibrary } from '../fixtures.ts';
 
 export const QUEUE = 'mails';
@@ -24,7 +24,7 @@ export async function recordJobStore(
   library: ClientLibrary,
   dataDir: string,
 ): Promise<{ readonly timeMs: number }> {
-  const node = await NodeProcess.start({ dataDir, program });
+  const node = await Member.start({ dataDir, program });
   const kv = new library.KvClient(node.rest, { timeout: '10s' });
   const queue = kv.queue<string>(QUEUE);
   await addFinishedAttempts(kv, queue);

@@ -9,7 +9,7 @@ import { DEFINITIONS_LEVEL } from '@kvstore/state-machine';
 import { assert } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
 import { SystemState } from '../../../libs/model/state-machine/src/system-state.ts';
-import { ClusterProcess, type Layout, LAYOUTS } from '../../support/cluster-process.ts';
+import { Cluster, type Layout, LAYOUTS } from '../../support/cluster.ts';
 import { openStoppedStorage } from '../../support/stored/stopped-storage.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { Loops } from '../../support/workloads/loops.ts';
@@ -61,7 +61,7 @@ export async function recordKilledCluster(
 ): Promise<KilledCluster> {
   const dataDir = join(folder, 'cluster');
   mkdirSync(join(folder, 'backups'));
-  const cluster = await ClusterProcess.start({
+  const cluster = await Cluster.start({
     dataDir,
     main: supervisor,
     args: [...LAYOUTS[layout], '--no-restart'],
@@ -93,7 +93,7 @@ export async function recordKilledCluster(
 }
 
 async function killUnderWriters(
-  cluster: ClusterProcess,
+  cluster: Cluster,
   login: typeof ADMIN | null,
 ): Promise<KilledCluster['acknowledged']> {
   const acknowledged: Record<string, number> = {};

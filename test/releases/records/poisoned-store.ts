@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { eventually, filesMatching } from '@kvstore/testing';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Member } from '../../support/member.ts';
 import { call, senderTo } from './every-record.ts';
 
 export const PUTS = 512;
@@ -21,7 +21,7 @@ export async function recordPoisonedStore(
   program: readonly [string, ...string[]],
   dataDir: string,
 ): Promise<PoisonedStore> {
-  const node = await NodeProcess.start({ dataDir, program });
+  const node = await Member.start({ dataDir, program });
   for (let n = 0; n < INDEXES; n++) {
     const json = { prefix: 'p/', fields: ['each:/tags'] };
     await senderTo(node.rest)('PUT', `admin/indexes/tags-${n}`, { json, login: null });

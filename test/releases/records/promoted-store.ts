@@ -5,7 +5,7 @@
 import { cpSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import type { NodeOptions, NodeProcess } from '../../support/node-process.ts';
+import type { MemberOptions, Member } from '../../support/member.ts';
 import { withoutFields } from './every-definition.ts';
 import { type Answer, answerOf, type Answers, call, senderTo } from './every-record.ts';
 import { startPair, startRegion, untilAccepted, untilCopied, WITH_TOKEN } from './regions.ts';
@@ -17,7 +17,7 @@ export const PROMOTED = 'promoted';
 const INDEXED_KEYS = 10_000;
 const BATCH_KEYS = 500;
 
-type Options = Pick<NodeOptions, 'dataDir' | 'program'>;
+type Options = Pick<MemberOptions, 'dataDir' | 'program'>;
 
 /** Leaves the store in the folder `PROMOTED`, and returns what the release answers there. */
 export async function recordPromotedStore(options: Options): Promise<Answers> {
@@ -94,7 +94,7 @@ async function startFromOlderDisk(options: Options): Promise<Answers> {
   return answers;
 }
 
-async function untilAnswered({ rest }: NodeProcess, path: string, part: string): Promise<void> {
+async function untilAnswered({ rest }: Member, path: string, part: string): Promise<void> {
   let text = '';
   await eventually(
     () => `the answer to ${path} has ${part}: ${text}`,

@@ -8,7 +8,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '@kvstore/testing';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Member } from '../../support/member.ts';
 import { NOTE_FOLDERS, readAuthors, writeAuthorsAndRanges } from './authors-and-ranges.ts';
 import { backUp, untilArchived } from './backups.ts';
 import { readClaims, writeClaimsAndWork } from './claims-and-work.ts';
@@ -72,7 +72,7 @@ export async function recordStore(
   const program = [process.execPath, join(programs, 'standalone/main.js')] as const;
   const env = { ...storeSettings(dataDir, kind), ...NO_AUDIT, KVSTORE_ETCD_PORT: '0' };
 
-  let node = await NodeProcess.start({ dataDir, program, env: { ...env, ...AUDIT } });
+  let node = await Member.start({ dataDir, program, env: { ...env, ...AUDIT } });
   await advanceRevision(node.etcd);
   const lease = await writeEveryRecord(node.rest, LARGE_BYTES);
   await writeEveryDefinition(node.rest);
@@ -89,7 +89,7 @@ export async function recordStore(
   await writeActiveNamespace({ dataDir, program, primaryEnv: env });
   const regions = await pairWithStandby({ dataDir, program, primaryEnv: env });
 
-  node = await NodeProcess.start({ dataDir, program, env });
+  node = await Member.start({ dataDir, program, env });
   await compactHistory(node.rest);
   await backUp(node.rest);
   await senderTo(node.rest)('PUT', 'keys/tail', { body: 'after the backup' });

@@ -2,24 +2,24 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, freePort } from '@kvstore/testing';
-import { type NodeOptions, NodeProcess } from '../../support/node-process.ts';
+import { type MemberOptions, Member } from '../../support/member.ts';
 import { withoutFields } from './every-definition.ts';
 import { call, senderTo } from './every-record.ts';
 
 const TOKEN = 'the-token-of-all-regions-of-a-fixture';
 export const WITH_TOKEN = { login: null, headers: { authorization: `Bearer ${TOKEN}` } };
 
-export interface RegionOptions extends NodeOptions {
+export interface RegionOptions extends MemberOptions {
   /** Variables that only the store in `dataDir` gets. The others have a folder below it. */
   readonly primaryEnv: Readonly<Record<string, string>>;
 }
 
 /** Starts the store in this folder below `dataDir`, with the token of all regions. */
-export function startRegion(options: NodeOptions, folder: string, env = {}): Promise<NodeProcess> {
+export function startRegion(options: MemberOptions, folder: string, env = {}): Promise<Member> {
   const dataDir = join(options.dataDir, folder);
   mkdirSync(dataDir, { recursive: true });
   writeFileSync(join(dataDir, 'token'), TOKEN, { mode: 0o600 });
-  return NodeProcess.start({
+  return Member.start({
     ...options,
     dataDir,
     env: { ...options.env, ...env, KVSTORE_AUTH_TOKEN_FILE: 'token' },
@@ -55,9 +55,9 @@ export async function startWithFailover(options: RegionOptions) {
 }
 
 /** Waits until both regions reach each other and the witness. Returns what they have agreed on. */
-export async function agreedFailover(primary: NodeProcess, standby: NodeProcess): Promise<object> {
+export async function agreedFailover(primary: Member, standby: Member): Promise<object> {
   let states: Record<string, unknown>[] = [];
-  const stateOf = async ({ rest }: NodeProcess) =>
+  const stateOf = async ({ rest }: Member) =>
     JSON.parse(await senderTo(rest)('GET', 'admin/failover', WITH_TOKEN)) as Record<
       string,
       unknown
@@ -76,7 +76,7 @@ export async function agreedFailover(primary: NodeProcess, standby: NodeProcess)
 }
 
 export async function untilCopied(
-  { rest }: NodeProcess,
+  { rest }: Member,
   key: string,
   namespace = 'default',
 ): Promise<void> {
@@ -85,11 +85,7 @@ export async function untilCopied(
 }
 
 /** A request that needs the other region is refused while that one is slow to answer. */
-export async function untilAccepted(
-  { rest }: NodeProcess,
-  method: string,
-  path: string,
-): Promise<void> {
+export async function untilAccepted({ rest }: Member, method: string, path: string): Promise<void> {
   let text = '';
   await eventually(
     () => `${path} is accepted: ${text}`,

@@ -5,7 +5,7 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Member } from '../../support/member.ts';
 import { backUp, backups, restore } from './backups.ts';
 import { type Answer, answerOf, type Answers, call, senderTo } from './every-record.ts';
 
@@ -18,7 +18,7 @@ export async function recordRestoredStore(programs: string, dataDir: string): Pr
   const env = { KVSTORE_BACKUP_FOLDER: join(scratch, 'backups') };
   mkdirSync(env.KVSTORE_BACKUP_FOLDER, { recursive: true });
 
-  let node = await NodeProcess.start({ dataDir: scratch, program, env });
+  let node = await Member.start({ dataDir: scratch, program, env });
   for (const body of ['first', 'second', 'third']) {
     for (const key of KEYS) await senderTo(node.rest)('PUT', `keys/${key}`, { body, login: null });
   }
@@ -30,7 +30,7 @@ export async function recordRestoredStore(programs: string, dataDir: string): Pr
   // With the backups of two stores in the folder, each restore would have to name one.
   rmSync(env.KVSTORE_BACKUP_FOLDER, { recursive: true });
   mkdirSync(env.KVSTORE_BACKUP_FOLDER);
-  node = await NodeProcess.start({ dataDir, program, env });
+  node = await Member.start({ dataDir, program, env });
   await backUp(node.rest);
   const { backups: [newest] = [] } = await backups(node.rest);
   // A restore writes only the keys that differ.
@@ -41,7 +41,7 @@ export async function recordRestoredStore(programs: string, dataDir: string): Pr
   await rollBack('in-segments');
   await node.stop();
 
-  node = await NodeProcess.start({ dataDir, program, env });
+  node = await Member.start({ dataDir, program, env });
   await rollBack('in-log');
   const answers = await readRestoredStore(node.rest);
   await node.kill();

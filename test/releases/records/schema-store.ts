@@ -1,5 +1,5 @@
 /** A store with a schema that releases have enforced differently, and an index that leaves a key out. */
-import { NodeProcess } from '../../support/node-process.ts';
+import { Member } from '../../support/member.ts';
 import { call, senderTo } from './every-record.ts';
 
 export const DAY_MS = 86_400_000;
@@ -14,7 +14,7 @@ export async function recordSchemaStore(
   program: readonly [string, ...string[]],
   dataDir: string,
 ): Promise<SchemaStore> {
-  const node = await NodeProcess.start({ dataDir, program });
+  const node = await Member.start({ dataDir, program });
   const put = (path: string, json: unknown) =>
     senderTo(node.rest)('PUT', path, { json, login: null });
   const schema = {

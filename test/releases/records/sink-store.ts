@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Member } from '../../support/member.ts';
 import { jetstreamReceiver } from '../../support/peers/broker-receivers.ts';
 import { type Receiver, webhookReceiver } from '../../support/peers/sink-receiver.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
@@ -46,7 +46,7 @@ export async function recordSinkStore(
   const hookFolder = temporaryDirectory();
   const { hook, stream, env } = await startReceivers(dataDir, hookFolder.path);
   try {
-    const node = await NodeProcess.start({ dataDir, program, env });
+    const node = await Member.start({ dataDir, program, env });
     for (const name of ['hook', 'stream']) {
       const json = { destination: name };
       await senderTo(node.rest)('PUT', `admin/sinks/${name}`, { json, login: null });

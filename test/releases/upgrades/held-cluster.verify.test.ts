@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { ClusterProcess, EACH_LAYOUT } from '../../support/cluster-process.ts';
+import { Cluster, EACH_LAYOUT } from '../../support/cluster.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
 import { NEWEST_LEVEL, releasedMain } from '../fixtures.ts';
@@ -32,7 +32,7 @@ test.each(EACH_LAYOUT)(
     };
     mkdirSync(env.KVSTORE_BACKUP_FOLDER);
     writeFileSync(configFile, '{}');
-    const cluster = await ClusterProcess.start({ dataDir, env, main, args: ['--layout', layout] });
+    const cluster = await Cluster.start({ dataDir, env, main, args: ['--layout', layout] });
     const [rest = ''] = cluster.http;
     await untilLevel(rest, NEWEST_LEVEL);
     const releasedVersion = await versionOf(rest);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { CLI_MAIN, kvstore, runCli } from '../../support/command-line.ts';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Member } from '../../support/member.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import {
   clockAt,
@@ -38,7 +38,7 @@ function unpacked(store: ReleasedStore) {
   return { dataDir: directory.path, env };
 }
 
-async function valueOf({ rest }: NodeProcess, key: string): Promise<string> {
+async function valueOf({ rest }: Member, key: string): Promise<string> {
   return (await call(rest, `keys/${key}`)).text();
 }
 
@@ -50,19 +50,19 @@ test.each(STORES)(
     const held = { ...options, args: ['--feature-level-limit', LIMIT] };
     // The first write ends up in a segment, and the second only in the log.
     for (const end of ['stop', 'kill'] as const) {
-      const node = await NodeProcess.start(held);
+      const node = await Member.start(held);
       await expectHeld(node.rest);
       await senderTo(node.rest)('PUT', `keys/before-${end}`, { body: LARGE });
       await node[end]();
     }
 
-    const released = await NodeProcess.start({ ...options, program: releasedNode() });
+    const released = await Member.start({ ...options, program: releasedNode() });
     expect(await readEveryRecord(released.rest, lease)).toMatchObject(answers);
     expect(await valueOf(released, 'before-stop')).toBe(LARGE);
     expect(await valueOf(released, 'before-kill')).toBe(LARGE);
     await released.stop();
 
-    const node = await NodeProcess.start(options);
+    const node = await Member.start(options);
     await expectReleased(node.rest);
     expect(await valueOf(node, 'before-kill')).toBe(LARGE);
   },
@@ -73,7 +73,7 @@ test.each(STORES)('$kind: it opens a copy that this version has recovered', asyn
   const words = ['recover', '--data-dir', join(directory.path, 'data'), '--older-copy', '--yes'];
   const { stdout } = await runCli(words, { env: options.env });
   expect(stdout).toContain(`feature level   stays ${LIMIT}`);
-  const node = await NodeProcess.start({ ...options, program: releasedNode() });
+  const node = await Member.start({ ...options, program: releasedNode() });
   await untilLevel(node.rest, NEWEST_LEVEL);
   await senderTo(node.rest)('PUT', 'keys/new', { body: 'new' });
   expect((await call(node.rest, 'keys/large')).status).toBe(200);
@@ -83,7 +83,7 @@ test.each(STORES)(
   '$kind: it opens a backup of the held store, restored by either version',
   async (store) => {
     const options = unpacked(store);
-    const held = await NodeProcess.start({ ...options, args: ['--feature-level-limit', LIMIT] });
+    const held = await Member.start({ ...options, args: ['--feature-level-limit', LIMIT] });
     await senderTo(held.rest)('PUT', 'keys/in-backup', { body: LARGE });
     await backUp(held.rest);
     await senderTo(held.rest)('PUT', 'keys/in-log', { body: 'archived' });
@@ -100,7 +100,7 @@ test.each(STORES)(
       });
       // Without a destination, the restored store adds no backups to those that are read next.
       const env = { ...options.env, KVSTORE_BACKUP_FOLDER: '', KVSTORE_BACKUP_KEY: '' };
-      const node = await NodeProcess.start({ dataDir, env, program: releasedNode() });
+      const node = await Member.start({ dataDir, env, program: releasedNode() });
       expect(await valueOf(node, 'in-backup')).toBe(LARGE);
       expect(await valueOf(node, 'in-log')).toBe('archived');
       await node.stop();
@@ -110,19 +110,19 @@ test.each(STORES)(
 
 test('a new store stops at the limit, and `kvstore status` says what waits', async () => {
   const options = { dataDir: directory.path };
-  const node = await NodeProcess.start({ ...options, env: { KVSTORE_FEATURE_LEVEL_LIMIT: LIMIT } });
+  const node = await Member.start({ ...options, env: { KVSTORE_FEATURE_LEVEL_LIMIT: LIMIT } });
   const { output } = await kvstore(node.rest, 'status');
   expect(output).toMatch(new RegExp(`feature.level +${LIMIT}\nfeature.level.limit +${LIMIT}\n`));
   expect(output).toMatch(new RegExp(`waiting.for.level .*\\(level ${FEATURE_LEVEL}\\)`));
   await node.stop();
-  const released = await NodeProcess.start({ ...options, program: releasedNode() });
+  const released = await Member.start({ ...options, program: releasedNode() });
   await untilLevel(released.rest, NEWEST_LEVEL);
 });
 
 test('a limit below the level of the store is a warning, and does not lower it', async () => {
   const options = { dataDir: directory.path };
-  await (await NodeProcess.start(options)).stop();
-  const node = await NodeProcess.start({ ...options, args: ['--feature-level-limit', LIMIT] });
+  await (await Member.start(options)).stop();
+  const node = await Member.start({ ...options, args: ['--feature-level-limit', LIMIT] });
   await untilLevel(node.rest, FEATURE_LEVEL);
   const { output } = await kvstore(node.rest, 'status');
   expect(output).toContain(`feature_level_limit is ${LIMIT}, but the store has level`);

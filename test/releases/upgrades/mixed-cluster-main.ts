@@ -8,7 +8,7 @@ import { parseCommand } from '../../../apps/supervisor/src/cli/arguments.ts';
 import { runCluster } from '../../../apps/supervisor/src/cluster/run-cluster.ts';
 import { findNatsServer } from '../../../apps/supervisor/src/nats/nats-binary.ts';
 import type { Program } from '../../../apps/supervisor/src/processes/supervised-process.ts';
-import { root } from '../../support/node-process.ts';
+import { root } from '../../support/member.ts';
 
 const SCRIPT = `
 name="$1-\${KVSTORE_GATEWAY_NAME:-$KVSTORE_NODE_ID}"

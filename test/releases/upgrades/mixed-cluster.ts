@@ -3,8 +3,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { askSupervisor } from '../../../apps/supervisor/src/cluster/control-socket.ts';
-import { ClusterProcess } from '../../support/cluster-process.ts';
-import { root } from '../../support/node-process.ts';
+import { Cluster } from '../../support/cluster.ts';
+import { root } from '../../support/member.ts';
 import { type StoredState, storedState } from '../../support/stored/stored-state.ts';
 import { NEWEST_LEVEL, releasedPackage } from '../fixtures.ts';
 import { untilFeatureLevel } from '../records/every-feature.ts';
@@ -31,9 +31,9 @@ export function chooseBuild(dataDir: string, name: string, build: Build): void {
 
 /** A cluster whose processes are of the release at first, each of which can be replaced. */
 export class MixedCluster {
-  readonly cluster: ClusterProcess;
+  readonly cluster: Cluster;
 
-  private constructor(cluster: ClusterProcess) {
+  private constructor(cluster: Cluster) {
     this.cluster = cluster;
   }
 
@@ -45,7 +45,7 @@ export class MixedCluster {
     const counts = ['--nodes', String(nodes), '--gateways', String(gateways)];
     chooseBuild(dataDir, 'default', 'released');
     const args = [...counts, '--no-restart'];
-    const cluster = await ClusterProcess.start({ dataDir, args, main: MIXED_SUPERVISOR });
+    const cluster = await Cluster.start({ dataDir, args, main: MIXED_SUPERVISOR });
     await untilFeatureLevel(cluster.http[0] as string, NEWEST_LEVEL);
     return new MixedCluster(cluster);
   }

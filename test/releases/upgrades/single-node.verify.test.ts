@@ -1,7 +1,7 @@
 /** Tests when the feature level of a single node rises, and whether the newest release can open its data again. */
 import { join } from 'node:path';
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Member } from '../../support/member.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { call, readEveryRecord, senderTo } from '../records/every-record.ts';
 import { expectReleasedData, unpackReleasedData } from '../first-release-data.ts';
@@ -17,7 +17,7 @@ import {
 
 const directory = directoryForEachTest();
 
-async function featureLevel(node: NodeProcess): Promise<unknown> {
+async function featureLevel(node: Member): Promise<unknown> {
   const status = await fetch(`${node.rest}/api/v1/admin/status`);
   const answer = (await status.json()) as { feature_level: number; upgrade_pending: unknown };
   expect(answer.upgrade_pending).toEqual([]);
@@ -26,7 +26,7 @@ async function featureLevel(node: NodeProcess): Promise<unknown> {
 
 test('the history that 66b2b92 has written can be read until a rule is set', async () => {
   unpackReleasedData('one-node', join(directory.path, 'data'));
-  const node = await NodeProcess.start({ dataDir: directory.path });
+  const node = await Member.start({ dataDir: directory.path });
   const retention = `${node.rest}/api/v1/admin/retention`;
   const raising = await fetch(node.url('counter', '?ttl=1h'), { method: 'PATCH' });
   expect(raising.status).toBe(200);
@@ -44,7 +44,7 @@ test('the history that 66b2b92 has written can be read until a rule is set', asy
 });
 
 test('data that begins with this version has the newest level, and keeps a day of history', async () => {
-  const node = await NodeProcess.start({ dataDir: directory.path });
+  const node = await Member.start({ dataDir: directory.path });
   expect(await featureLevel(node)).toBe(FEATURE_LEVEL);
   const retention = await fetch(`${node.rest}/api/v1/admin/retention`);
   expect(await retention.json()).toMatchObject({ age_seconds: 86_400, revisions: 1_000_000 });
@@ -57,14 +57,14 @@ test('the newest release opens its data after an upgrade, unless the feature lev
   unpackStore(store, directory.path);
   const env = { ...clockAt(timeMs), ...storeSettings(directory.path, store.kind) };
   const options = { dataDir: directory.path, env };
-  const upgraded = await NodeProcess.start(options);
+  const upgraded = await Member.start(options);
   await senderTo(upgraded.rest)('PUT', 'keys/new', { body: 'new' });
   await upgraded.stop();
 
-  const startRelease = () => NodeProcess.start({ ...options, program: releasedNode() });
+  const startRelease = () => Member.start({ ...options, program: releasedNode() });
   const hasRisen = FEATURE_LEVEL > NEWEST_LEVEL;
   if (hasRisen) await expect(startRelease()).rejects.toThrow('DATA_DIR_OF_NEWER_VERSION');
-  const { rest } = await (hasRisen ? NodeProcess.start(options) : startRelease());
+  const { rest } = await (hasRisen ? Member.start(options) : startRelease());
   expect(await readEveryRecord(rest, lease)).toMatchObject(answers);
   expect(await (await call(rest, 'keys/new')).text()).toBe('new');
 });

@@ -2,8 +2,8 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ClusterProcess, killLeftoverClusters } from '../../support/cluster-process.ts';
-import { root } from '../../support/node-process.ts';
+import { Cluster, killLeftoverClusters } from '../../support/cluster.ts';
+import { root } from '../../support/member.ts';
 import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
@@ -20,7 +20,7 @@ afterEach(async () => {
 });
 afterAll(() => directory.remove());
 
-const pidsOf = (cluster: ClusterProcess): ReadonlyMap<string, number> =>
+const pidsOf = (cluster: Cluster): ReadonlyMap<string, number> =>
   new Map(cluster.file.processes.map(({ name, pid }) => [name, pid]));
 
 /** Creates a second build, and returns the path of its supervisor. */
@@ -30,7 +30,7 @@ function anotherBuild(): string {
 }
 
 /** Returns the processes that were not replaced. */
-async function upgradeUnderLoad(cluster: ClusterProcess): Promise<readonly string[]> {
+async function upgradeUnderLoad(cluster: Cluster): Promise<readonly string[]> {
   const before = pidsOf(cluster);
   const writers = new NumberedWriters(cluster);
   expect(await cluster.command('upgrade')).toEqual({
@@ -44,7 +44,7 @@ async function upgradeUnderLoad(cluster: ClusterProcess): Promise<readonly strin
 }
 
 test('from another build of nodes: the upgrade waits for a healthy cluster, and a second run does nothing', async () => {
-  const cluster = await ClusterProcess.start({
+  const cluster = await Cluster.start({
     dataDir: join(directory.path, 'nodes'),
     args: ['--layout', 'nodes'],
     main: anotherBuild(),
@@ -66,7 +66,7 @@ test('from another build of nodes: the upgrade waits for a healthy cluster, and 
 
 test('a build that does not start reaches only one node, and the next upgrade repairs it', async () => {
   const dataDir = join(directory.path, 'broken');
-  const cluster = await ClusterProcess.start({ dataDir });
+  const cluster = await Cluster.start({ dataDir });
   const main = anotherBuild();
   await cluster.untilEqual();
   writeFileSync(join(checkout, 'dist/consensus/main.js'), 'process.exit(1);');

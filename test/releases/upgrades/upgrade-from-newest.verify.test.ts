@@ -2,8 +2,8 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
-import { ClusterProcess, eachLayout } from '../../support/cluster-process.ts';
-import { NodeProcess } from '../../support/node-process.ts';
+import { Cluster, eachLayout } from '../../support/cluster.ts';
+import { Member } from '../../support/member.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
 import { NEWEST_LEVEL, releasedMain } from '../fixtures.ts';
@@ -25,7 +25,7 @@ test.each(eachLayout({ inCi: 'nodes' }))(
       return join(directory.path, name);
     };
     const env = { KVSTORE_BACKUP_FOLDER: folder('backups') };
-    const cluster = await ClusterProcess.start({
+    const cluster = await Cluster.start({
       dataDir: folder('cluster'),
       env,
       args: ['--layout', layout],
@@ -56,7 +56,7 @@ test.each(eachLayout({ inCi: 'nodes' }))(
     await backUp(rest);
     const written = await (await call(rest, 'keys/writer-0')).text();
     await cluster.stop();
-    const fresh = await NodeProcess.start({ dataDir: folder('fresh'), env });
+    const fresh = await Member.start({ dataDir: folder('fresh'), env });
     expect(await restore(fresh.rest)).toMatchObject({ phase: 'done' });
     expect(await (await call(fresh.rest, 'keys/writer-0')).text()).toBe(written);
     expect((await call(fresh.rest, 'keys/large', { login: null })).status).toBe(401);

@@ -4,7 +4,7 @@
  */
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
-import type { ClusterProcess } from '../../support/cluster-process.ts';
+import type { Cluster } from '../../support/cluster.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
 import { NEWEST_LEVEL } from '../fixtures.ts';
@@ -18,7 +18,7 @@ const GATEWAYS = ['gateway-1', 'gateway-2'];
 
 const directory = directoryForEachTest();
 let mixed: MixedCluster;
-let cluster: ClusterProcess;
+let cluster: Cluster;
 
 beforeEach(async () => {
   mixed = await MixedCluster.start(directory.path);

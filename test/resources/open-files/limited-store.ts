@@ -3,8 +3,8 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { crash } from '@kvstore/std';
 import { eventually, freePort, needsLinux } from '@kvstore/testing';
-import { ClusterProcess, type Layout, LAYOUTS } from '../../support/cluster-process.ts';
-import { NodeProcess, root } from '../../support/node-process.ts';
+import { Cluster, type Layout, LAYOUTS } from '../../support/cluster.ts';
+import { Member, root } from '../../support/member.ts';
 
 export interface LimitedStore {
   /** The URLs of the REST ports, and the addresses of the gRPC ports. */
@@ -53,10 +53,10 @@ async function startNode({ dataDir, env, launcher }: Start): Promise<LimitedStor
     args: ['--http-port', String(await freePort()), '--grpc-port', String(await freePort())],
     env,
   } as const;
-  let node = await NodeProcess.start(options);
+  let node = await Member.start(options);
   const nodes = [node];
-  const running = new Set<NodeProcess>();
-  const track = (started: NodeProcess): void => {
+  const running = new Set<Member>();
+  const track = (started: Member): void => {
     running.add(started);
     started.exited().then(() => running.delete(started), crash);
   };
@@ -68,7 +68,7 @@ async function startNode({ dataDir, env, launcher }: Start): Promise<LimitedStor
       [...running].map(({ pid, metrics }) => ({ name: 'node', pid, storageMetrics: metrics })),
     async restart() {
       await node.kill();
-      node = await NodeProcess.start(options);
+      node = await Member.start(options);
       nodes.push(node);
       track(node);
     },
@@ -78,7 +78,7 @@ async function startNode({ dataDir, env, launcher }: Start): Promise<LimitedStor
 }
 
 async function startCluster(start: Start, layout: Layout): Promise<LimitedStore> {
-  const cluster = await ClusterProcess.start({ ...start, args: LAYOUTS[layout] });
+  const cluster = await Cluster.start({ ...start, args: LAYOUTS[layout] });
   return {
     rest: cluster.http,
     grpc: cluster.grpc,

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { Agent, type IncomingMessage, request } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { eventually } from '@kvstore/testing';
-import type { StatusAnswer } from '../../support/cluster-process.ts';
+import type { StatusAnswer } from '../../support/cluster.ts';
 
 interface Answer {
   readonly status: number;

@@ -10,10 +10,10 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { KvClient } from '@kvstore/client';
 import { eventually, IS_CI } from '@kvstore/testing';
-import { ClusterProcess, killLeftoverClusters } from '../../support/cluster-process.ts';
+import { Cluster, killLeftoverClusters } from '../../support/cluster.ts';
 import { kvstore } from '../../support/command-line.ts';
 import { mountTmpfs } from '../../support/host/tmpfs.ts';
-import { root } from '../../support/node-process.ts';
+import { root } from '../../support/member.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { FILLED_PREFIX, largeValues, smallDocuments, versionsOfOneKey } from './fillings.ts';
 import { RecordingWriter, startBystander } from './writers.ts';
@@ -138,10 +138,10 @@ test.each(CASES)(
 );
 
 class Operator {
-  readonly #cluster: ClusterProcess;
+  readonly #cluster: Cluster;
   readonly #spareKeys: string[] = [];
 
-  constructor(cluster: ClusterProcess) {
+  constructor(cluster: Cluster) {
     this.#cluster = cluster;
   }
 
@@ -210,7 +210,7 @@ function wordsOf(command: string, revision: number): readonly string[] {
   return words.map((word) => values[word] ?? word);
 }
 
-async function startOnVolumes(each: (typeof CASES)[number]): Promise<ClusterProcess> {
+async function startOnVolumes(each: (typeof CASES)[number]): Promise<Cluster> {
   const { megabytes, nodes, layout, kind } = each;
   const dataDir = join(directory.path, 'data');
   for (let n = 1; n <= nodes; n++) {
@@ -221,7 +221,7 @@ async function startOnVolumes(each: (typeof CASES)[number]): Promise<ClusterProc
   cleanUps.push(killLeftoverClusters);
   const hasBackups = kind === 'stopped backups and a paused sink';
   if (hasBackups) mkdirSync(backupFolder());
-  return ClusterProcess.start({
+  return Cluster.start({
     dataDir,
     args: ['--nodes', String(nodes), '--layout', layout],
     env: hasBackups ? { KVSTORE_BACKUP_FOLDER: backupFolder() } : {},
@@ -231,7 +231,7 @@ async function startOnVolumes(each: (typeof CASES)[number]): Promise<ClusterProc
 const backupFolder = (): string => join(directory.path, 'backups');
 
 /** In the layout `nodes` the backup service is part of a node, so it loses its destination instead. */
-async function stopBackupsAndSink(cluster: ClusterProcess): Promise<void> {
+async function stopBackupsAndSink(cluster: Cluster): Promise<void> {
   const operator = new Operator(cluster);
   await operator.succeed('put', 'first', 'x');
   await operator.succeed('sink', 'add', SINK, 'pull');
@@ -247,21 +247,21 @@ async function stopBackupsAndSink(cluster: ClusterProcess): Promise<void> {
   writeFileSync(backupFolder(), '');
 }
 
-async function resumeBackups(cluster: ClusterProcess): Promise<void> {
+async function resumeBackups(cluster: Cluster): Promise<void> {
   renameSync(backupFolder(), `${backupFolder()}.blocker`);
   renameSync(`${backupFolder()}.away`, backupFolder());
   await cluster.startAgain(...cluster.names('backup'));
 }
 
 /** The supervisor starts the killed processes again. */
-async function restart(cluster: ClusterProcess): Promise<void> {
+async function restart(cluster: Cluster): Promise<void> {
   const names = cluster.processesOf('consensus', 'storage', 'gateway');
   await cluster.kill(...names);
   await cluster.untilReady(120_000);
 }
 
 /** The metrics on which KVStoreDiskFull and KVStoreCapacityCritical fire. */
-async function wouldAlert(cluster: ClusterProcess): Promise<boolean> {
+async function wouldAlert(cluster: Cluster): Promise<boolean> {
   const highest = async (metric: string, label?: string): Promise<number> => {
     const storages = cluster.processesOf('storage');
     return Math.max(

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { KvClient } from '@kvstore/client';
 import { eventually, freePort } from '@kvstore/testing';
-import { killLeftovers, NodeProcess } from '../../support/node-process.ts';
+import { killLeftovers, Member } from '../../support/member.ts';
 import { newKeyFile } from '../../support/stored/encrypted-data.ts';
 import { Loops } from '../../support/workloads/loops.ts';
 import { FILLED_PREFIX, largeValues } from './fillings.ts';
@@ -122,7 +122,7 @@ onEachShape('a reseal is refused until there is room', async (shape) => {
 onEachShape('the copy of a standby waits, and can be given up', async (shape) => {
   await using store = new SmallStore(shape, 160);
   const env = { KVSTORE_MIRROR_PEER: `http://127.0.0.1:${await freePort()}` };
-  const source = await NodeProcess.start({ dataDir: join(store.path, 'source'), env });
+  const source = await Member.start({ dataDir: join(store.path, 'source'), env });
   await write(new KvClient(source.rest), 170);
   await store.start({ KVSTORE_MIRROR_PEER: source.rest });
   const { output } = await store.run('mirror', 'follow', '--wait');

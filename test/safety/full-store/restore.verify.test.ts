@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { appendFileSync, mkdirSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { killLeftovers } from '../../support/node-process.ts';
+import { killLeftovers } from '../../support/member.ts';
 import {
   CASE_MS_MAX,
   fillUntilRefused,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess } from '../../support/cluster-process.ts';
+import { Cluster } from '../../support/cluster.ts';
 import { kvstore } from '../../support/command-line.ts';
 import { mountTmpfs } from '../../support/host/tmpfs.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
@@ -34,7 +34,7 @@ export class SmallStore implements AsyncDisposable {
   readonly dataDir = join(this.path, 'data');
   readonly #shape: Shape;
   readonly #cleanUps = new AsyncDisposableStack();
-  #cluster: ClusterProcess | undefined;
+  #cluster: Cluster | undefined;
 
   /** Each node gets `megabytes`. A shared volume has that of all together. */
   constructor(shape: Shape, megabytes: number) {
@@ -44,8 +44,8 @@ export class SmallStore implements AsyncDisposable {
     else for (let n = 1; n <= shape.nodes; n++) this.mount(`node-${n}`, megabytes);
   }
 
-  get cluster(): ClusterProcess {
-    return this.#cluster as ClusterProcess;
+  get cluster(): Cluster {
+    return this.#cluster as Cluster;
   }
 
   get kv(): KvClient {
@@ -63,7 +63,7 @@ export class SmallStore implements AsyncDisposable {
     await this.#cluster?.stop();
     const { nodes, isShared } = this.#shape;
     const args = ['--nodes', String(nodes), '--layout', isShared ? 'services' : 'nodes'];
-    this.#cluster = ClusterProcess.launch({ dataDir: this.dataDir, args, env });
+    this.#cluster = Cluster.launch({ dataDir: this.dataDir, args, env });
     await this.#cluster.untilReady(180_000);
   }
 

@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { KvClient } from '@kvstore/client';
 import { crc32c } from '@kvstore/std';
-import type { ClusterProcess } from '../../support/cluster-process.ts';
+import type { Cluster } from '../../support/cluster.ts';
 import { Loops } from '../../support/workloads/loops.ts';
 import type { Filling } from './fillings.ts';
 
@@ -16,13 +16,13 @@ const RETRY_PAUSE_MS = 100;
 export class RecordingWriter {
   /** The checksum of each key's value. Undefined if the key was written more than once. */
   readonly #checksums = new Map<string, number | undefined>();
-  readonly #cluster: ClusterProcess;
+  readonly #cluster: Cluster;
   #requests = 0;
   writes = 0;
   bytes = 0;
   lastError = '';
 
-  constructor(cluster: ClusterProcess) {
+  constructor(cluster: Cluster) {
     this.#cluster = cluster;
   }
 
@@ -93,7 +93,7 @@ export class RecordingWriter {
 
 /** A batch leaves out large values, so those are read one by one. */
 async function readAll(
-  { http }: ClusterProcess,
+  { http }: Cluster,
   keys: readonly string[],
 ): Promise<readonly { readonly value: Uint8Array; readonly version: number }[]> {
   const kv = new KvClient(http, { timeout: '60s' });
@@ -108,7 +108,7 @@ async function readAll(
 }
 
 /** Writes small keys and renews the lease of a lock, whatever the store answers. */
-export async function startBystander(cluster: ClusterProcess): Promise<{
+export async function startBystander(cluster: Cluster): Promise<{
   /** Asserts that no acknowledged write is lost, and that the lock is still held. */
   stop(): Promise<number>;
   abandon(): Promise<void>;

@@ -1,5 +1,5 @@
 import { ONE_NODE } from '../../faults/flags.ts';
-import { LAYOUTS } from '../../support/cluster-process.ts';
+import { LAYOUTS } from '../../support/cluster.ts';
 import type { Subject } from '../line.ts';
 import { alert, commandPrints } from '../signals.ts';
 

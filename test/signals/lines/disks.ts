@@ -1,5 +1,5 @@
 import { atLeader, atVictims } from '../../faults/symptoms.ts';
-import { LAYOUTS } from '../../support/cluster-process.ts';
+import { LAYOUTS } from '../../support/cluster.ts';
 import type { Line, Subject } from '../line.ts';
 import { alert, check, commandPrints, logLine } from '../signals.ts';
 

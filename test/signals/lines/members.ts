@@ -1,6 +1,6 @@
 import { ONE_NODE, THREE_NODES } from '../../faults/flags.ts';
 import { atLeader } from '../../faults/symptoms.ts';
-import { LAYOUTS } from '../../support/cluster-process.ts';
+import { LAYOUTS } from '../../support/cluster.ts';
 import type { Line, Subject } from '../line.ts';
 import { alert, check, commandPrints, consoleNotice, logLine } from '../signals.ts';
 

@@ -5,12 +5,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { NatsBus } from '@kvstore/bus';
-import type { ClusterProcess } from '../cluster-process.ts';
+import type { Cluster } from '../cluster.ts';
 
 export const ADMIN = { user: 'admin', password: 'a-user-with-every-right' };
 
 /** Resolves with a connection of that user once the cluster serves again. */
-export async function becomeAdmin(cluster: ClusterProcess, dataDir: string): Promise<NatsBus> {
+export async function becomeAdmin(cluster: Cluster, dataDir: string): Promise<NatsBus> {
   const path = join(dataDir, 'cluster/nats-1.conf');
   const user = `{ user: "${ADMIN.user}", password: "${ADMIN.password}" }`;
   const config = readFileSync(path, 'utf8');

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { eventually, needsNatsServer } from '@kvstore/testing';
 import { planPorts } from '../../../apps/supervisor/src/cluster/port-plan.ts';
 import { CLI_MAIN } from '../command-line.ts';
-import { root } from '../node-process.ts';
+import { root } from '../member.ts';
 
 const PROGRAM = '/opt/kvstore/node_modules/.bin/kvstore';
 const PLACE = '/etc/kvstore/';

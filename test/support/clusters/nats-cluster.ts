@@ -2,7 +2,7 @@
  * A cluster in one process over a real nats-server: sequencers, replicas and clients as the
  * processes have them, each with two connections of its own, on stores in memory that survive a
  * kill as a disk would. Use it to force a fault at an exact point. For real processes, use
- * `ClusterProcess`.
+ * `Cluster`.
  */
 import { NatsBus } from '@kvstore/bus';
 import { ClusterClient } from '@kvstore/cluster-client';

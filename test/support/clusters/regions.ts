@@ -5,8 +5,8 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, TcpProxy } from '@kvstore/testing';
-import { ClusterProcess } from '../cluster-process.ts';
-import { type NodeOptions, NodeProcess } from '../node-process.ts';
+import { Cluster } from '../cluster.ts';
+import { type MemberOptions, Member } from '../member.ts';
 
 type Variables = Readonly<Record<string, string>>;
 type Fields = Record<string, unknown>;
@@ -14,7 +14,7 @@ type Fields = Record<string, unknown>;
 export interface RegionOptions {
   readonly env?: Variables;
   /** The command of a single node, if it is not that of the built files. */
-  readonly node?: Pick<NodeOptions, 'program' | 'args'>;
+  readonly node?: Pick<MemberOptions, 'program' | 'args'>;
   /** Flags for `npm run cluster`. Without them the region is a single node. */
   readonly cluster?: readonly string[];
 }
@@ -26,7 +26,7 @@ export class ProcessRegion {
   /** Headers sent with every call. */
   headers: Variables = {};
   readonly #options: RegionOptions;
-  #process: NodeProcess | ClusterProcess | undefined;
+  #process: Member | Cluster | undefined;
 
   constructor(dataDir: string, proxy: TcpProxy, options: RegionOptions) {
     this.dataDir = dataDir;
@@ -34,7 +34,7 @@ export class ProcessRegion {
     this.#options = options;
   }
 
-  get process(): NodeProcess | ClusterProcess {
+  get process(): Member | Cluster {
     if (this.#process === undefined) throw new Error('the region is not started');
     return this.#process;
   }
@@ -47,7 +47,7 @@ export class ProcessRegion {
   /** The URLs of all the region's gateways. */
   get urls(): readonly string[] {
     const { process } = this;
-    return process instanceof NodeProcess ? [process.rest] : process.http;
+    return process instanceof Member ? [process.rest] : process.http;
   }
 
   /** Starts the region, or restarts it with the same data after `kill`. `more` applies to this start only. */
@@ -57,21 +57,21 @@ export class ProcessRegion {
     const env = { ...this.#options.env, ...more };
     mkdirSync(dataDir, { recursive: true });
     this.#process = await (args
-      ? ClusterProcess.start({ dataDir, env, args })
-      : NodeProcess.start({ dataDir, env, ...node }));
+      ? Cluster.start({ dataDir, env, args })
+      : Member.start({ dataDir, env, ...node }));
     this.proxy.redirect(Number(new URL(this.url).port));
   }
 
   /** Kills a single node, but stops a cluster gracefully. To kill a cluster's processes, use `process`. */
   async kill(): Promise<void> {
     const process = this.#process;
-    await (process instanceof NodeProcess ? process.kill() : process?.stop());
+    await (process instanceof Member ? process.kill() : process?.stop());
   }
 
   /** Sends a signal to the single node, or to all nodes of a cluster of the layout `nodes`. */
   signal(signal: NodeJS.Signals): void {
     const own = this.process;
-    if (own instanceof NodeProcess) process.kill(own.pid, signal);
+    if (own instanceof Member) process.kill(own.pid, signal);
     else for (const name of own.names('node')) own.signal(name, signal);
   }
 

@@ -5,7 +5,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, freePort, NatsServer } from '@kvstore/testing';
-import type { Layout } from '../cluster-process.ts';
+import type { Layout } from '../cluster.ts';
 import { type ServiceApp, ServiceProcess } from '../service-process.ts';
 
 interface Ports {

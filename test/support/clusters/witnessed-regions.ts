@@ -5,7 +5,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, TcpProxy } from '@kvstore/testing';
-import { NodeProcess } from '../node-process.ts';
+import { Member } from '../member.ts';
 import { type ProcessRegion, type RegionOptions, startRegions } from './regions.ts';
 
 type Pair<Item> = readonly [Item, Item];
@@ -15,7 +15,7 @@ const TOKEN_FILE = 'witness-token';
 
 export class WitnessedRegions {
   readonly regions: Pair<ProcessRegion>;
-  witness!: NodeProcess;
+  witness!: Member;
   readonly #toWitness: Pair<TcpProxy>;
   readonly #folder: string;
 
@@ -59,7 +59,7 @@ export class WitnessedRegions {
     const dataDir = join(this.#folder, 'witness');
     rmSync(dataDir, { recursive: true, force: true });
     const env = { KVSTORE_AUTH_TOKEN_FILE: join(this.#folder, TOKEN_FILE) };
-    this.witness = await NodeProcess.start({ dataDir, env });
+    this.witness = await Member.start({ dataDir, env });
     for (const proxy of this.#toWitness) proxy.redirect(Number(new URL(this.witness.rest).port));
   }
 

@@ -2,16 +2,16 @@
  * Values of 300 kB under keys of their own, so that memtables are flushed and logs are cut soon, and that a
  * snapshot takes its time.
  */
-import type { ClusterProcess } from '../cluster-process.ts';
+import type { Cluster } from '../cluster.ts';
 import { largeValue, sumOf } from './large-value.ts';
 
 const VALUE_BYTES = 300_000;
 
 export class BigValues {
-  readonly #cluster: ClusterProcess;
+  readonly #cluster: Cluster;
   readonly #count: number;
 
-  constructor(cluster: ClusterProcess, count: number) {
+  constructor(cluster: Cluster, count: number) {
     this.#cluster = cluster;
     this.#count = count;
   }

@@ -1,6 +1,6 @@
 /** Writers that keep a cluster busy, and ignore failed writes. */
 import { KvClient } from '@kvstore/client';
-import type { ClusterProcess } from '../cluster-process.ts';
+import type { Cluster } from '../cluster.ts';
 import { Loops } from './loops.ts';
 
 export class BusyWriters {
@@ -9,7 +9,7 @@ export class BusyWriters {
   written = 0;
 
   /** Each writer sequentially writes random keys under `prefixes`. */
-  constructor(cluster: ClusterProcess, prefixes: readonly string[], writers = 8) {
+  constructor(cluster: Cluster, prefixes: readonly string[], writers = 8) {
     this.#kv = new KvClient(cluster.http, { timeout: '2s' });
     this.#loops = new Loops(writers, async (writer, turn) => {
       const n = writer + 7 * turn;

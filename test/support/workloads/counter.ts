@@ -2,18 +2,18 @@
  * A key that is only ever overwritten with the next number, every write repeated under the same
  * idempotency key until it is decided: its version shows what was lost and what was applied twice.
  */
-import type { ClusterProcess } from '../cluster-process.ts';
+import type { Cluster } from '../cluster.ts';
 
 const DECIDED_MS_MAX = 30_000;
 
 export class Counter {
   readonly key: string;
-  readonly #cluster: ClusterProcess;
+  readonly #cluster: Cluster;
   #value = 0;
   /** The index of the current gateway. The next gateway is used if it does not answer. */
   #gateway = 0;
 
-  constructor(cluster: ClusterProcess, key = 'counter') {
+  constructor(cluster: Cluster, key = 'counter') {
     this.#cluster = cluster;
     this.key = key;
   }

@@ -9,7 +9,7 @@ import {
   isInterfaceType,
   isObjectType,
 } from 'graphql';
-import { root } from '../node-process.ts';
+import { root } from '../member.ts';
 
 export interface Input {
   readonly name: string;

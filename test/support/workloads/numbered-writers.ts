@@ -5,7 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvClient, type KvClientOptions } from '@kvstore/client';
-import type { ClusterProcess } from '../cluster-process.ts';
+import type { Cluster } from '../cluster.ts';
 import { Loops } from './loops.ts';
 
 /** The pause between two writes of one writer, which leaves CPU for processes that are starting. */
@@ -17,7 +17,7 @@ export class NumberedWriters {
   readonly #programs: readonly KvClient[];
 
   constructor(
-    cluster: Pick<ClusterProcess, 'http'>,
+    cluster: Pick<Cluster, 'http'>,
     programs = 4,
     options: KvClientOptions = {},
     pauseMs = PAUSE_MS,

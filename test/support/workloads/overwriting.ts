@@ -2,7 +2,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import type { ClusterProcess } from '../cluster-process.ts';
+import type { Cluster } from '../cluster.ts';
 
 const VALUE_BYTES = 300_000;
 /** 3 MB in total, which is less than the log that is kept for a lagging archive. */
@@ -12,10 +12,10 @@ const BYTES_MAX = 300_000_000;
 const TRIES_MAX = 3;
 
 export class Overwriting {
-  readonly #cluster: ClusterProcess;
+  readonly #cluster: Cluster;
   #version = 0;
 
-  constructor(cluster: ClusterProcess) {
+  constructor(cluster: Cluster) {
     this.#cluster = cluster;
   }
 

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess } from '../cluster-process.ts';
+import { Cluster } from '../cluster.ts';
 import type { Receiver } from '../peers/sink-receiver.ts';
 import { Loops } from './loops.ts';
 
@@ -33,7 +33,7 @@ export async function expectEveryChangeDespiteKills(
 ): Promise<void> {
   const [dataDir, keyFile] = [join(folder, 'data'), join(folder, 'master.key')];
   writeFileSync(keyFile, randomBytes(32));
-  const cluster = ClusterProcess.launch({
+  const cluster = Cluster.launch({
     dataDir,
     args: [...layout, '--tls', '--no-restart'],
     env: {
@@ -85,11 +85,7 @@ async function whileWriting(kv: KvClient, work: () => Promise<void>): Promise<nu
   return (await kv.put('last', 'x')).revision;
 }
 
-async function killInTurn(
-  cluster: ClusterProcess,
-  kv: KvClient,
-  receiver: Receiver,
-): Promise<void> {
+async function killInTurn(cluster: Cluster, kv: KvClient, receiver: Receiver): Promise<void> {
   const sink = async () => (await kv.call('SinkGet', { name: 'all' })).sink ?? {};
   const untilPresent = async () => untilDelivered(kv, (await kv.put('mark', 'x')).revision);
   for (let kills = 0; kills < KILLS; kills++) {

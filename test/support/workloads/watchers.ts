@@ -10,7 +10,7 @@ import { eventually } from '@kvstore/testing';
 import { createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
 import { GrpcTestClient } from '../../../apps/gateway/test-support/grpc-client.ts';
-import type { ClusterProcess } from '../cluster-process.ts';
+import type { Cluster } from '../cluster.ts';
 
 const PAUSE_MS = 100;
 const PROGRESS_MS = 500;
@@ -47,7 +47,7 @@ export class Watchers {
   readonly #http: readonly string[];
   readonly #over = new AbortController();
 
-  constructor(cluster: ClusterProcess) {
+  constructor(cluster: Cluster) {
     this.#clients = cluster.grpc.map((address) => new GrpcTestClient(portOf(address)));
     this.#http = cluster.http;
     setMaxListeners(0, this.#over.signal);

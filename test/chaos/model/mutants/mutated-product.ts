@@ -5,7 +5,7 @@ import { build, type Plugin } from 'esbuild';
 import { bundleServicesWith } from '../../../../scripts/build-package.mjs';
 import { sourceTransform } from '../../../../scripts/transform/source-transform.ts';
 import { applyEdit } from '../../../sim/mutants/mutant.ts';
-import { root } from '../../../support/node-process.ts';
+import { root } from '../../../support/member.ts';
 import { CHECKOUT, CLIENT_ENTRY, installedProduct, type Product } from '../product.ts';
 import type { ProductMutant } from './catalogue.ts';
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import protobuf from 'protobufjs';
-import { root } from '../../../support/node-process.ts';
+import { root } from '../../../support/member.ts';
 
 /** The paths of the fields that have another value than their default, such as `Put.conditions.exists`. */
 export function* fieldPathsOf(path: string, value: unknown): Generator<string> {

@@ -7,7 +7,7 @@ import { targetOf, withFault } from '../../../faults/fault.ts';
 import { settableClocks } from '../../../faults/inject/clocks.ts';
 import { relayedNetwork } from '../../../faults/inject/network.ts';
 import { type Need, FaultSite } from '../../../faults/site.ts';
-import type { Layout } from '../../../support/cluster-process.ts';
+import type { Layout } from '../../../support/cluster.ts';
 import { type Scenario, setupOf } from '../../scenarios.ts';
 import { stateViolations, untilWhole } from '../../trial.ts';
 import type { Circumstances } from '../circumstances.ts';

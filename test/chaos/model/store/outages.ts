@@ -1,6 +1,6 @@
 /** The faults of the store's processes, of which a seed has one or none. */
 import type { Dice } from '@kvstore/testing';
-import type { Layout } from '../../../support/cluster-process.ts';
+import type { Layout } from '../../../support/cluster.ts';
 import { type Scenario, scenariosOf } from '../../scenarios.ts';
 
 export const NO_OUTAGE = 'none';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort } from '@kvstore/testing';
 import { preloaded } from '../../../faults/preloaded/preloaded.ts';
-import { NodeProcess } from '../../../support/node-process.ts';
+import { Member } from '../../../support/member.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import type { Circumstances } from '../circumstances.ts';
 import { CHECKOUT } from '../product.ts';
@@ -30,11 +30,11 @@ export async function startStandalone(
     onStop: (step) => cleanup.defer(async () => void (await step())),
   });
   let build = firstBuild;
-  const started: NodeProcess[] = [];
+  const started: Member[] = [];
   const node = () => started.at(-1)!;
   const start = async () => {
     const program = [process.execPath, join(build, 'dist/standalone/main.js')] as const;
-    started.push(await NodeProcess.start({ dataDir: folder, env, program }));
+    started.push(await Member.start({ dataDir: folder, env, program }));
   };
   const faults = {
     kill: () => node().kill().then(start),

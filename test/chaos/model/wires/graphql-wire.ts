@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { OperationName, ReplyOf, RequestOf } from '@kvstore/client';
 import { buildSchema, OperationTypeNode } from 'graphql';
 import { lt } from 'semver';
-import { root } from '../../../support/node-process.ts';
+import { root } from '../../../support/member.ts';
 import { GRAPHQL_FIELDS, type GraphqlField, WATCH_FIELD } from './graphql-fields.ts';
 import { errorOf, type Http, type HttpRequest } from './http.ts';
 import { RestWire } from './rest-wire.ts';

@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, IS_CI, needsNatsServer } from '@kvstore/testing';
-import { root } from './node-process.ts';
+import { root } from './member.ts';
 import { threadVariables, withThreadStarts } from './gateway-threads.ts';
 import { OFFLINE_AWS } from './offline-aws.ts';
 
@@ -38,7 +38,7 @@ export function eachLayout({ inCi }: { readonly inCi: Layout }): typeof EACH_LAY
 
 export interface ClusterFile {
   readonly supervisor_pid: number;
-  readonly processes: readonly ClusterMember[];
+  readonly processes: readonly SupervisedProcess[];
   readonly gateways: readonly {
     readonly name: string;
     /** The node process that contains the gateway, if the gateway has no process of its own. */
@@ -50,7 +50,7 @@ export interface ClusterFile {
   readonly nats: readonly { readonly name: string; readonly url: string; readonly pid: number }[];
 }
 
-export interface ClusterMember {
+export interface SupervisedProcess {
   readonly name: string;
   readonly app: 'consensus' | 'storage' | 'gateway' | 'node' | 'backup' | 'nats';
   readonly node: string | null;
@@ -115,7 +115,7 @@ function usesNats(args: readonly string[]): boolean {
   return value('--layout') !== 'nodes' || Number(value('--nats')) > 0;
 }
 
-export class ClusterProcess {
+export class Cluster {
   readonly #child: ChildProcess;
   readonly dataDir: string;
   /** The headers of `status`. Set them if the store asks for credentials. */
@@ -129,8 +129,8 @@ export class ClusterProcess {
   }
 
   /** Resolves when every gateway is ready and every storage keeps up. */
-  static async start(options: ClusterOptions): Promise<ClusterProcess> {
-    const cluster = ClusterProcess.launch(options);
+  static async start(options: ClusterOptions): Promise<Cluster> {
+    const cluster = Cluster.launch(options);
     await cluster.untilReady();
     return cluster;
   }
@@ -142,7 +142,7 @@ export class ClusterProcess {
     env = {},
     main = MAIN,
     launcher = [],
-  }: ClusterOptions): ClusterProcess {
+  }: ClusterOptions): Cluster {
     if (usesNats(args)) needsNatsServer();
     const ports = ['--http-port', '--grpc-port', '--metrics-port', '--nats-port'];
     const flags = ports.filter((flag) => !args.includes(flag)).flatMap((flag) => [flag, '0']);
@@ -170,7 +170,7 @@ export class ClusterProcess {
         output.text += chunk.toString();
       });
     }
-    return new ClusterProcess(child, dataDir, output);
+    return new Cluster(child, dataDir, output);
   }
 
   get output(): string {
@@ -199,13 +199,13 @@ export class ClusterProcess {
     return this.file.gateways.flatMap((gateway) => gateway.etcd ?? []);
   }
 
-  member(name: string): ClusterMember {
+  member(name: string): SupervisedProcess {
     const found = this.file.processes.find((each) => each.name === name);
     if (found === undefined) throw new Error(`no process ${name}`);
     return found;
   }
 
-  names(...apps: readonly ClusterMember['app'][]): readonly string[] {
+  names(...apps: readonly SupervisedProcess['app'][]): readonly string[] {
     return this.file.processes.filter(({ app }) => apps.includes(app)).map(({ name }) => name);
   }
 
@@ -313,7 +313,7 @@ export class ClusterProcess {
   }
 
   command(...words: readonly string[]): Promise<CommandResult> {
-    return ClusterProcess.commandOn(this.dataDir, ...words);
+    return Cluster.commandOn(this.dataDir, ...words);
   }
 
   /** Runs a command with credentials, for a cluster with users. */
@@ -324,12 +324,12 @@ export class ClusterProcess {
     const file = join(this.dataDir, 'password');
     writeFileSync(file, password);
     const env = { KVSTORE_USER: username, KVSTORE_PASSWORD_FILE: file };
-    return ClusterProcess.#run(this.dataDir, words, env);
+    return Cluster.#run(this.dataDir, words, env);
   }
 
   /** Runs a command on a data directory, whether or not its cluster is running. */
   static commandOn(dataDir: string, ...words: readonly string[]): Promise<CommandResult> {
-    return ClusterProcess.#run(dataDir, words);
+    return Cluster.#run(dataDir, words);
   }
 
   static async #run(dataDir: string, words: readonly string[], env = {}): Promise<CommandResult> {

@@ -22,7 +22,7 @@ export function killLeftovers(): void {
   for (const child of running) child.kill('SIGKILL');
 }
 
-export interface NodeOptions {
+export interface MemberOptions {
   /** The node's working directory. It is created if it is missing. */
   readonly dataDir: string;
   readonly env?: Readonly<Record<string, string>>;
@@ -31,7 +31,7 @@ export interface NodeOptions {
   readonly program?: readonly [string, ...string[]];
 }
 
-export class NodeProcess {
+export class Member {
   readonly #child: ChildProcess;
   readonly #output: { text: string };
   readonly rest: string;
@@ -47,7 +47,7 @@ export class NodeProcess {
   }
 
   /** Resolves when the node has printed its addresses; rejects with its output when it exits. */
-  static async start(options: NodeOptions): Promise<NodeProcess> {
+  static async start(options: MemberOptions): Promise<Member> {
     const { child, output } = launch(options);
     const exited = once(child, 'exit').then(([code]) => {
       throw new Error(`the node exited with ${String(code)}: ${output.text}`);
@@ -60,12 +60,12 @@ export class NodeProcess {
     const notice = setTimeout(() => reportSlowStart(child, output.text), SLOW_START_MS).unref();
     await Promise.race([serving, exited]).finally(() => clearTimeout(notice));
     exited.catch(() => undefined);
-    return new NodeProcess(child, output);
+    return new Member(child, output);
   }
 
   /** Runs a node that is expected not to start. */
   static async startFails(
-    options: NodeOptions,
+    options: MemberOptions,
   ): Promise<{ readonly code: number | null; readonly output: string }> {
     const { child, output } = launch(options);
     const [code] = (await once(child, 'close')) as [number | null];
@@ -123,7 +123,7 @@ export class NodeProcess {
   }
 }
 
-function launch({ dataDir, env, args, program = [process.execPath, MAIN] }: NodeOptions) {
+function launch({ dataDir, env, args, program = [process.execPath, MAIN] }: MemberOptions) {
   const [command, ...words] = program;
   mkdirSync(dataDir, { recursive: true });
   const child = spawn(command, [...words, ...(args ?? [])], {
