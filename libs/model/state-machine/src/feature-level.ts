@@ -49,8 +49,9 @@
  *   35. A transaction compares a value as a number, and reads at most 32 MiB to compare values.
  *       It brings the scan of its ranges, and may pack its values into one upload. A storage
  *       answers queries for the outline of a key. Every removal in the background can be paused.
+ *   36. The outcome of a batch that did a whole step of work names its costliest command.
  */
-export const FEATURE_LEVEL = 35;
+export const FEATURE_LEVEL = 36;
 
 /**
  * The level of the previous release. No gateway or backup service serves below it, so only apply
@@ -64,6 +65,7 @@ export const LEVEL_FLOOR = 34;
  */
 export const LEVEL_FEATURES = {
   35: 'comparisons of a value as a number, and transactions with thousands of values',
+  36: 'pauses after heavy writes, in which other callers are served',
 } satisfies Record<number, string> &
   Record<Exclude<typeof FEATURE_LEVEL, typeof LEVEL_FLOOR>, string>;
 
@@ -90,6 +92,7 @@ export const RANGE_SCANS_LEVEL = 35;
 export const PACKED_UPLOADS_LEVEL = 35;
 export const OUTLINES_LEVEL = 35;
 export const PAUSED_REMOVALS_LEVEL = 35;
+export const HEAVY_WRITES_LEVEL = 36;
 
 /** The level of the first release, which cannot open data of a higher level. */
 export const FIRST_RELEASE_LEVEL = 1;

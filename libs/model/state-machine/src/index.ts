@@ -215,6 +215,7 @@ export { decodeOutcomes, encodeOutcomes } from './outcomes/outcome-codec.ts';
 export {
   type AccessSetOutcome,
   type BatchOutcome,
+  type HeavyCommand,
   type DefinitionChangedOutcome,
   type DeletedOutcome,
   type FailedCompare,

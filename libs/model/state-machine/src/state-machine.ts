@@ -49,7 +49,7 @@ import { DefinitionKinds } from './features/definition-kinds.ts';
 import { Expirer } from './expiry/expirer.ts';
 import { ExpiryIndex } from './expiry/expiry-index.ts';
 import { ExpiryTable } from './expiry/expiry-keys.ts';
-import { FEATURE_LEVEL, LEVEL_FLOOR } from './feature-level.ts';
+import { FEATURE_LEVEL, HEAVY_WRITES_LEVEL, LEVEL_FLOOR } from './feature-level.ts';
 import { IdempotencyTable } from './sessions/idempotency-table.ts';
 import { IDS_PER_ENTRY } from './ids.ts';
 import { Keyspace, type ReadResult } from './keys/keyspace.ts';
@@ -61,6 +61,7 @@ import type { OrderedStore } from './keys/ordered-store.ts';
 import {
   beginApplied,
   decodeOutcomes,
+  encodeHeavyCommand,
   encodeOutcome,
   SESSION_EXPIRED,
   STALE,
@@ -82,7 +83,7 @@ import { SystemState } from './system-state.ts';
 import type { StagedTotals } from './uploads/upload-table.ts';
 import { EntryEstimate } from './work/entry-estimate.ts';
 import type { WorkLimit } from './work/work-limit.ts';
-import type { WorkObserver } from './work/work-meter.ts';
+import { STEP_WORK_BUDGET, type WorkObserver } from './work/work-meter.ts';
 
 const SESSION_CACHE_ENTRIES_MAX = 1024;
 /** The session id of a batch that has none yet. Such a batch may only register one. */
@@ -435,16 +436,29 @@ export class StateMachine {
     const { commands } = batch;
     const writer = this.#outcomeWriter;
     beginApplied(writer, commands.length);
+    const { work } = this.#keyspace;
+    const spentBeforeBatch = work.spent;
+    const costliest = { position: 0, work: 0 };
     let position = firstPosition;
     for (const command of commands) {
       if (this.#state.revision >= this.#stopAtRevision) break;
+      const spentBefore = work.spent;
       if (batch.session === NO_SESSION && command.kind !== 'register-session') {
         encodeOutcome(writer, this.#rejectedAsInvalid('only a registration needs no session'));
       } else {
         this.#applyCommand(command, position);
       }
+      if (work.spent - spentBefore > costliest.work) {
+        costliest.work = work.spent - spentBefore;
+        costliest.position = position - firstPosition;
+      }
       position += 1;
       this.#progress?.step();
+    }
+    const isHeavy = work.spent - spentBeforeBatch >= STEP_WORK_BUDGET;
+    if (isHeavy && this.#state.featureLevel >= HEAVY_WRITES_LEVEL) {
+      const hasRivals = this.#sessions.hasRivals(batch.session);
+      encodeHeavyCommand(writer, { position: costliest.position, hasRivals });
     }
     return writer.finishCopy();
   }

@@ -50,6 +50,8 @@ export interface OutstandingBatch {
   /** The storage that should send the outcome, as named by the last attempt. */
   home: NodeId | undefined;
   attempts: number;
+  /** The time of the first proposal that may have reached the log. */
+  proposedAtMs: number;
   /** How often the leader has refused the batch for lack of room. */
   refusals: number;
   /**

@@ -32,6 +32,7 @@ import {
 import {
   commandBytesMax,
   type Batch,
+  type BatchOutcome,
   encodeOutcomes,
   type Outcome,
   RejectCode,
@@ -84,6 +85,8 @@ class ScriptedNode {
   sendsOutcomes = true;
   /** The batch whose commands are deferred when it is applied. */
   deferred: Batch | undefined;
+  /** The batch whose first command is heavy. Its other commands are deferred. */
+  heavy: { readonly batch: Batch; readonly hasRivals: boolean } | undefined;
   /** The term in which this node leads. */
   term = 1;
   clusterTag = 1;
@@ -111,12 +114,13 @@ class ScriptedNode {
       if (reply.kind !== 'committed' || !this.sendsOutcomes) return;
       this.bus.publish(
         this.#subjects.gatewayOutcomes('gateway-1'),
-        outcomesFrame(this.#storages[0], batch, batch === this.deferred),
+        outcomesFrame(this.#storages[0], batch, this.#outcomeOf(batch)),
       );
     });
     this.bus.subscribe(this.#subjects.storage(other, 'outcomes'), ({ respond }) => {
       this.questions += 1;
-      respond(outcomesFrame(this.#storages[1], this.proposed.at(-1)!));
+      const batch = this.proposed.at(-1)!;
+      respond(outcomesFrame(this.#storages[1], batch, this.#outcomeOf(batch)));
     });
     this.#heartbeat = setInterval(() => this.#announce(), 5);
   }
@@ -129,6 +133,15 @@ class ScriptedNode {
   async stop(): Promise<void> {
     this.fallSilent();
     await this.bus.close();
+  }
+
+  #outcomeOf(batch: Batch): BatchOutcome {
+    const deferral = rejected(RejectCode.deferred, revision(0), '');
+    const outcomes = outcomeOf(batch);
+    if (batch === this.deferred) return { kind: 'applied', outcomes: outcomes.map(() => deferral) };
+    if (batch !== this.heavy?.batch) return { kind: 'applied', outcomes };
+    const heavy = { position: 0, hasRivals: this.heavy.hasRivals };
+    return { kind: 'applied', outcomes: [...outcomes].fill(deferral, 1), heavy };
   }
 
   #announce(): void {
@@ -160,10 +173,8 @@ class ScriptedNode {
   }
 }
 
-function outcomesFrame(storage: FrameCodec, batch: Batch, isDeferred = false): Uint8Array {
-  const deferral = rejected(RejectCode.deferred, revision(0), '');
-  const outcomes = isDeferred ? batch.commands.map(() => deferral) : outcomeOf(batch);
-  const bytes = encodeOutcomes({ kind: 'applied', outcomes });
+function outcomesFrame(storage: FrameCodec, batch: Batch, outcome: BatchOutcome): Uint8Array {
+  const bytes = encodeOutcomes(outcome);
   const { session, batchNo } = batch;
   const batches = [{ batchNo, status: OutcomeStatus.decided, bytes }];
   return storage.seal(FrameKind.outcomes, term(0), encodeOutcomesFrame({ session, batches }));
@@ -429,6 +440,59 @@ describe('a writer', () => {
       { code: 'DEADLINE_EXCEEDED' },
       { code: 'COMMIT_UNKNOWN' },
     ]);
+  });
+
+  describe('after a heavy write that took 225 ms', () => {
+    let pass: (ms: number) => Promise<void>;
+    let answered: string[];
+    const send = (key: string, partOf?: object, timeoutMs = 60_000): void => {
+      void client.write({ ...put(key), partOf }, timeoutMs).then(() => answered.push(key));
+    };
+    const passInSteps = async (ms: number): Promise<void> => {
+      for (let step = 0; step < ms; step += 5) await pass(5);
+    };
+    const applyHeavy = async (hasRivals: boolean, timeoutMs?: number): Promise<void> => {
+      pass = await startInVirtualTime();
+      await pass(100);
+      answered = [];
+      scripted.script.push((batch) => {
+        scripted.heavy = { batch, hasRivals };
+        void pass(225);
+        return { kind: 'committed', index: logIndex(1) };
+      });
+      const request = {};
+      for (const key of ['heavy', 'sibling']) send(key, request, timeoutMs);
+      await eventually('applied', () => pass(1).then(() => client.deferredWrites === 1));
+    };
+
+    test('holds its request for 400 ms, and lets pass all writes but those to its keys', async () => {
+      await applyHeavy(false);
+      send('other');
+      send('sibling');
+      await passInSteps(390);
+      expect(answered).toEqual(['other']);
+      await passInSteps(100);
+      expect(answered).toEqual(['other', 'heavy', 'sibling', 'sibling']);
+    });
+
+    test.each([
+      ['only briefly if nobody else writes', false, 60_000, 20],
+      ['for the writers of other gateways', true, 60_000, 400],
+      ['for half of the time that it has left', true, 425, 100],
+    ])('holds it %s', async (_, hasRivals, timeoutMs, restMs) => {
+      await applyHeavy(hasRivals, timeoutMs);
+      await passInSteps(restMs * 0.75);
+      expect(answered).toEqual([]);
+      await passInSteps(restMs * 0.5);
+      expect(answered[0]).toBe('heavy');
+    });
+
+    test('answers it when the gateway stops', async () => {
+      await applyHeavy(true);
+      client.stop();
+      await pass(0);
+      expect(answered).toContain('heavy');
+    });
   });
 
   test('writes under a new session when its machine slept for about as long as the old one lives', async () => {

@@ -20,7 +20,7 @@
  *
  * Overload can delay a write in two ways. The leader may refuse a batch for lack of room, and the
  * same batch is then proposed again. Or the state machine may defer some writes of a committed
- * batch, and those writes then go into a new batch.
+ * batch, and those writes then go into a new batch. The answer to a heavy write is held (`Rests`).
  *
  * A store that is short of disk space admits only some classes of writes. After its first refusal,
  * the refused writes return to the queue, and are sent again in batches of one class (`FullStore`).
@@ -79,6 +79,7 @@ import {
 import type { BatchLimits } from './batch-limits.ts';
 import type { WriteRoute } from './call-tracer.ts';
 import { Deferrals } from './deferrals/deferrals.ts';
+import { Rests } from './deferrals/rests.ts';
 import { RefusedBatches, waitsForRoom } from './refused-batches.ts';
 import { Gathering } from './gathering.ts';
 import {
@@ -144,6 +145,7 @@ export class Writer {
    * used up its work budget.
    */
   readonly #deferrals = new Deferrals();
+  readonly #rests: Rests;
   readonly #outstanding = new Map<number, OutstandingBatch>();
   /**
    * The batches for which the leader had no room. No queued write is sent until all of them have
@@ -161,6 +163,9 @@ export class Writer {
     this.#sessions = options.sessions;
     const queueLength = (): number => this.#queue.length;
     this.#gathering = new Gathering(options.timers, queueLength, () => this.#sendQueued());
+    this.#rests = new Rests(options.clock, options.timers, () => {
+      if (this.#queue.length > 0) this.#gathering.begin();
+    });
   }
 
   get outstandingBatches(): number {
@@ -187,6 +192,7 @@ export class Writer {
     const stopping = failure('UNAVAILABLE', 'the gateway is stopping');
     for (const queued of this.#queue) queued.settle(stopping);
     this.#queue = [];
+    this.#rests.endAll();
     for (const batch of this.#outstanding.values()) {
       settleAll(batch, () => (batch.possibleLogCopies > 0 ? commitUnknown() : stopping));
     }
@@ -253,18 +259,19 @@ export class Writer {
     // for resending.
     if (this.#outstanding.size === 0) this.#queue = this.#deferrals.resume(this.#queue);
     if (!this.#refusedBatches.isEmpty) return;
+    const [ready, resting] = this.#rests.split(this.#queue);
     let sentCount = 0;
-    while (sentCount < this.#queue.length && !session.isFull) {
+    while (sentCount < ready.length && !session.isFull) {
       if (!this.#deferrals.allowsBatch(this.#outstanding.size)) break;
-      const count = nextBatchSize(this.#queue, sentCount, this.#options.batchLimits);
-      const batchWrites = this.#leadingOfOneClass(this.#queue.slice(sentCount, sentCount + count));
+      const count = nextBatchSize(ready, sentCount, this.#options.batchLimits);
+      const batchWrites = this.#leadingOfOneClass(ready.slice(sentCount, sentCount + count));
       const sentBytesWithBatch = this.#sentBytes + bytesOf(batchWrites);
       // Always allow one batch. Otherwise a value above `sentBytesMax` could never be sent.
       if (this.#sentBytes > 0 && sentBytesWithBatch > this.#options.sentBytesMax) break;
       this.#sendNewBatch(session, batchWrites);
       sentCount += batchWrites.length;
     }
-    if (sentCount > 0) this.#queue = this.#queue.slice(sentCount);
+    if (sentCount > 0) this.#queue = ready.slice(sentCount).concat(resting);
   }
 
   /** If the leader has no room even for a registration, writes fail at once, with this cause. */
@@ -312,6 +319,7 @@ export class Writer {
       committedIndex: undefined,
       home: undefined,
       attempts: 0,
+      proposedAtMs: 0,
       refusals: 0,
       hasLaterConflict: false,
       declared,
@@ -339,6 +347,7 @@ export class Writer {
       batch.nextActionMs = now + LEADER_WAIT_MS;
       return;
     }
+    if (batch.possibleLogCopies === 0) batch.proposedAtMs = now;
     batch.attempts += 1;
     batch.possibleLogCopies += 1;
     batch.home = home;
@@ -508,6 +517,8 @@ export class Writer {
         );
         // Deferred writes are taken out of the batch first, so `#endAndAnswer` does not answer them.
         this.#requeue(this.#deferrals.extractDeferred(batch, batchOutcome.outcomes));
+        if (batchOutcome.heavy !== undefined)
+          this.#rests.begin(batch, batchOutcome.outcomes, batchOutcome.heavy);
         this.#endAndAnswer(batch, (position) => batchOutcome.outcomes[position] as Outcome);
         return;
       case 'session-expired':

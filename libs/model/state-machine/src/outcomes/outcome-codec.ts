@@ -5,7 +5,8 @@
  * A field without a type is a u64. For `integer`, see `writeInteger`. A wide id is the 64-bit lease
  * id of etcd's API. `outcome.ts` explains the fields.
  *
- *   batch:      u8 kind · [u32 outcomes × outcome], which only the kind `applied` has
+ *   batch:      u8 kind · [u32 outcomes × outcome · [heavy]], which only the kind `applied` has
+ *   heavy:      u32 position · u8 has rivals
  *   attributes: version · create revision · created · updated · expires (0: never)
  *   outcome:    u8 kind · the fields of that kind:
  *     put                 u64 revision · attributes
@@ -52,6 +53,7 @@ import {
 import { readInteger, writeInteger } from '../commands/wire-fields.ts';
 import {
   type BatchOutcome,
+  type HeavyCommand,
   type LeasedOutcome,
   type NestedOutcome,
   type OperationResult,
@@ -99,6 +101,11 @@ export const WINDOW_EXCEEDED: Uint8Array = Uint8Array.of(BatchKind.windowExceede
 /** Begins an applied batch in `writer`. `encodeOutcome` must be called `count` times afterwards. */
 export function beginApplied(writer: ByteWriter, count: number): void {
   writer.u8(BatchKind.applied).u32(count);
+}
+
+/** May follow the last outcome of an applied batch. */
+export function encodeHeavyCommand(writer: ByteWriter, heavy: HeavyCommand): void {
+  writer.u32(heavy.position).u8(Number(heavy.hasRivals));
 }
 
 export function encodeOutcome(writer: ByteWriter, outcome: Outcome): void {
@@ -237,6 +244,7 @@ export function encodeOutcomes(outcome: BatchOutcome): Uint8Array {
       const writer = new ByteWriter();
       beginApplied(writer, outcome.outcomes.length);
       for (const each of outcome.outcomes) encodeOutcome(writer, each);
+      if (outcome.heavy !== undefined) encodeHeavyCommand(writer, outcome.heavy);
       return writer.finish();
     }
     case 'session-expired':
@@ -261,8 +269,12 @@ export function decodeOutcomes(bytes: Uint8Array): BatchOutcome {
 function decodeBatchOutcome(reader: ByteReader): BatchOutcome {
   const kind = reader.u8();
   switch (kind) {
-    case BatchKind.applied:
-      return { kind: 'applied', outcomes: reader.list(reader.u32(), decodeOutcome) };
+    case BatchKind.applied: {
+      const outcomes = reader.list(reader.u32(), decodeOutcome);
+      if (reader.remaining === 0) return { kind: 'applied', outcomes };
+      const heavy = { position: reader.u32(), hasRivals: reader.flag() };
+      return { kind: 'applied', outcomes, heavy };
+    }
     case BatchKind.sessionExpired:
       return { kind: 'session-expired' };
     case BatchKind.stale:

@@ -326,9 +326,20 @@ export function deferred(revision: Revision): Rejected {
   return rejected(RejectCode.deferred, revision, '');
 }
 
+/** The costliest command of a batch that did a whole step of work. */
+export interface HeavyCommand {
+  readonly position: number;
+  /** Whether another session has written shortly before, and so has probably had to wait. */
+  readonly hasRivals: boolean;
+}
+
 /** Outcome of a whole batch. */
 export type BatchOutcome =
-  | { readonly kind: 'applied'; readonly outcomes: readonly Outcome[] }
+  | {
+      readonly kind: 'applied';
+      readonly outcomes: readonly Outcome[];
+      readonly heavy?: HeavyCommand;
+    }
   /** The session is unknown or has expired. This attempt applied nothing of the batch. */
   | { readonly kind: 'session-expired' }
   /**

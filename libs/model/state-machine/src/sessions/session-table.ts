@@ -32,6 +32,7 @@ import {
   assert,
   ByteReader,
   ByteWriter,
+  compareBytes,
   DecodeError,
   logTimeMs,
   type LogTimeMs,
@@ -42,7 +43,7 @@ import { after } from '../expiry/log-time.ts';
 import { ExpiryKind } from '../expiry/expiry-keys.ts';
 import { sessionBatchKey, sessionKey } from '../keys/ordered-keys.ts';
 import type { OrderedStore } from '../keys/ordered-store.ts';
-import { STALE, WINDOW_EXCEEDED } from '../outcomes/outcome-codec.ts';
+import { encodeOutcomes, STALE, WINDOW_EXCEEDED } from '../outcomes/outcome-codec.ts';
 import type { SystemState } from '../system-state.ts';
 
 /** Batches of one session that may be outstanding. */
@@ -55,6 +56,9 @@ const OUTSTANDING_MAX = 4096;
 const OPENING_EXTENSION_MS_MAX = 5_000;
 /** The size of an encoded header, without the optional `pausedAtBatchNo`. */
 const HEADER_BYTES = 32;
+const RIVAL_IDLE_MS_MAX = 2_000;
+const RIVALS_EXAMINED_MAX = 1_024;
+const KEPT_ALIVE = encodeOutcomes({ kind: 'applied', outcomes: [{ kind: 'kept-alive' }] });
 
 /**
  * Only `SessionTable` may modify a session. The object that `findLive` returns is valid for the
@@ -131,17 +135,31 @@ export class SessionTable {
 
   /** Ids of live sessions, at most `limit`. */
   liveIds(limit: number): readonly number[] {
+    return this.#liveSessions(limit).map(({ id }) => id);
+  }
+
+  /** Whether a session other than `id` has recently sent more than a keep-alive. */
+  hasRivals(id: number): boolean {
+    return this.#liveSessions(RIVALS_EXAMINED_MAX).some((other) => {
+      const idleMs = this.#state.logTime - (other.expiresAt - other.ttlMs);
+      if (other.id === id || idleMs > RIVAL_IDLE_MS_MAX) return false;
+      const last = this.#store.get(sessionBatchKey(other.id, other.highestBatchNo));
+      return last !== undefined && compareBytes(last, KEPT_ALIVE) !== 0;
+    });
+  }
+
+  #liveSessions(limit: number): readonly Session[] {
     // The scan reads the store, so the changed headers must be written early.
     this.#writeChanged();
-    const ids: number[] = [];
+    const live: Session[] = [];
     const bounds = { from: sessionKey(0), to: sessionKey(Number.MAX_SAFE_INTEGER) };
     for (const { key, value } of this.#store.scan(bounds)) {
       // In a session's key, the id follows a prefix of two bytes.
       const session = decodeSession(readU64(key, 2), value);
-      if (this.#expiryOf(session) > this.#state.logTime) ids.push(session.id);
-      if (ids.length === limit) break;
+      if (this.#expiryOf(session) > this.#state.logTime) live.push(session);
+      if (live.length === limit) break;
     }
-    return ids;
+    return live;
   }
 
   /**

@@ -1,7 +1,7 @@
 import { assert, encodeUtf8 } from '@kvstore/std';
 import type { Command } from '../commands/command.ts';
 import type { PutCommand } from '../commands/put.ts';
-import { WORK_LIMIT_LEVEL } from '../feature-level.ts';
+import { HEAVY_WRITES_LEVEL, WORK_LIMIT_LEVEL } from '../feature-level.ts';
 import { addIndex, settle, stateOf } from '../features/indexes.test-support.ts';
 import { applied, del, put, write } from '../machine.test-support.ts';
 import { deleteOf, nested, putOf } from '../nested/nested.test-support.ts';
@@ -86,6 +86,35 @@ describe('a batch', () => {
     expect(machine.run([put('of another session', '')])).toMatchObject([{ kind: 'put' }]);
     expect(send(4, 4, [light])).toEqual([false]);
     expect(machine.get('light')).toMatchObject({ version: 1 });
+  });
+});
+
+describe('the outcome of a batch', () => {
+  const heavy = [put('light', ''), transaction(heavyPuts(9)), put('deferred', '')];
+  const heavyOf = (machine: MeasuredMachine, commands: readonly Command[]) => {
+    const [outcome] = machine.entry([
+      { session: machine.register(), batchNo: 1, doneBelow: 1, commands },
+    ]);
+    assert(outcome?.kind === 'applied', 'the batch was refused');
+    return outcome.heavy;
+  };
+
+  test('names its costliest command if it did a step of work', () => {
+    expect(heavyOf(indexed(), heavy)).toMatchObject({ position: 1 });
+    expect(heavyOf(indexed(), heavyPuts(6))).toBeUndefined();
+    const earlier = new MeasuredMachine(HEAVY_WRITES_LEVEL - 1);
+    expect(heavyOf(earlier, [BY_TAG, ...heavy])).toBeUndefined();
+  });
+
+  test.each<[string, Command, number, boolean]>([
+    ['a recent write', put('other', ''), 1_000, true],
+    ['an old write', put('other', ''), 3_000, false],
+    ['a keep-alive', { kind: 'keep-alive' }, 1_000, false],
+  ])('says whether %s of another session is a rival', (_, command, laterMs, hasRivals) => {
+    const machine = indexed();
+    machine.run([command], { stamp: 10_000 });
+    machine.clock(10_000 + laterMs);
+    expect(heavyOf(machine, heavy)).toEqual({ position: 1, hasRivals });
   });
 });
 

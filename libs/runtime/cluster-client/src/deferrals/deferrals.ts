@@ -14,7 +14,7 @@
 import { Limits } from '@kvstore/contract';
 import { type Outcome, RejectCode } from '@kvstore/state-machine';
 import type { OutstandingBatch, PendingWrite } from '../outstanding-batch.ts';
-import { type Flow, flowOf, moveFlowToEnd } from './flows.ts';
+import { type Flow, flowOf, splitOffFlow } from './flows.ts';
 
 const NONE: readonly PendingWrite[] = [];
 
@@ -84,7 +84,7 @@ export class Deferrals {
     const ordered = queue.toSorted((a, b) => batchOf(a) - batchOf(b));
     this.#batchOf.clear();
     this.#window = 1;
-    return this.#lastFlow === undefined ? ordered : moveFlowToEnd(ordered, this.#lastFlow);
+    return this.#lastFlow === undefined ? ordered : splitOffFlow(ordered, this.#lastFlow).flat();
   }
 }
 

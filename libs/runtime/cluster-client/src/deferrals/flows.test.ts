@@ -1,7 +1,7 @@
 import type { WriteRequest } from '@kvstore/state-machine';
 import { SeededRandom } from '@kvstore/std';
 import type { PendingWrite } from '../outstanding-batch.ts';
-import { type Flow, flowOf, moveFlowToEnd } from './flows.ts';
+import { type Flow, flowOf, splitOffFlow } from './flows.ts';
 
 const ORIGIN = { namespace: 'default', principal: 'alice', idempotencyKey: undefined };
 const KEYS = 20;
@@ -28,7 +28,7 @@ test('writes overtake a heavy flow, but never a write of the same key', () => {
       const last = random.below(4) === 0 ? Math.min(KEYS, first + random.below(6)) : first;
       return deletion(first, last, requests[random.below(2)] as object);
     });
-    const sent = moveFlowToEnd(queue, flowOf((queue[0] as PendingWrite).command) as Flow);
+    const sent = splitOffFlow(queue, flowOf((queue[0] as PendingWrite).command) as Flow).flat();
     const swapped = queue.flatMap((a, n) =>
       queue.slice(n).flatMap((b) => (sent.indexOf(b) < sent.indexOf(a) ? { a, b } : [])),
     );

@@ -41,10 +41,13 @@ export function flowOf(command: EncodableCommand): Flow | undefined {
 }
 
 /**
- * Moves the flow's writes to the end of the queue, along with later writes by the same principal
- * that may touch the same keys.
+ * The second list has the flow's writes, along with later writes by the same principal that may
+ * touch the same keys. The first list has the others, which may overtake them.
  */
-export function moveFlowToEnd(queue: readonly PendingWrite[], flow: Flow): PendingWrite[] {
+export function splitOffFlow(
+  queue: readonly PendingWrite[],
+  flow: Flow,
+): [PendingWrite[], PendingWrite[]] {
   const staying: PendingWrite[] = [];
   const moved: PendingWrite[] = [];
   const touchedKeys = new SpanSet();
@@ -64,7 +67,7 @@ export function moveFlowToEnd(queue: readonly PendingWrite[], flow: Flow): Pendi
       staying.push(write);
     }
   }
-  return staying.concat(moved);
+  return [staying, moved];
 }
 
 function sharesPrincipalAndNamespace(
