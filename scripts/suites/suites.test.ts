@@ -4,14 +4,15 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import { CI_SELECTIONS, COVERED_IN_CI } from './ci.ts';
 import { ALSO_UNITS, END_TO_END } from './end-to-end.ts';
+import { SHARES } from './shares.ts';
 import {
   endToEndSuites,
-  groupOf,
   groups,
   longSuites,
   longSuitesNamed,
   matches,
   ROOT,
+  SHARE_NAMES,
   testFiles,
   unitSuites,
 } from './suites.ts';
@@ -74,21 +75,18 @@ test('a group is a folder, even if its name is a part of other paths', () => {
 test('a suite that is renamed does not drop out of a list unnoticed', () => {
   const unused = (patterns: readonly string[], among: readonly string[]) =>
     patterns.flatMap(alternatives).filter((each) => !among.some((file) => matches(file, [each])));
-  expect(unused([...CI_SELECTIONS.values()].flat(), long)).toEqual([]);
+  expect(unused([...CI_SELECTIONS.values(), ...SHARES].flat(), long)).toEqual([]);
   expect(unused([...END_TO_END, ...ALSO_UNITS], files)).toEqual([]);
 });
 
-test('CI runs long suites of all groups but four, and the nightly workflow runs all groups', () => {
-  const all = groups();
-  const inCi = [...CI_SELECTIONS.keys()].flatMap(longSuitesNamed).map(groupOf);
-  expect(all.filter((group) => !inCi.includes(group))).toEqual([
-    'apps',
-    'bench',
-    'deploy',
-    'faults',
-  ]);
+test('every long suite is in a selection of CI, or in exactly one share', () => {
+  const named = [...CI_SELECTIONS.keys(), ...SHARE_NAMES].flatMap(longSuitesNamed);
+  expect(named.sort()).toEqual(long);
+});
+
+test('the nightly workflow runs all groups', () => {
   const nightly: unknown = parse(read('.github/workflows/nightly.yml'));
-  expect(nightly).toHaveProperty('jobs.verify.strategy.matrix.group', all);
+  expect(nightly).toHaveProperty('jobs.verify.strategy.matrix.group', groups());
 });
 
 test('a file with long cases has a name by which the long run finds it', () => {

@@ -7,16 +7,20 @@ import { globSync } from 'node:fs';
 import { join, matchesGlob } from 'node:path';
 import { CI_SELECTIONS, COVERED_IN_CI } from './ci.ts';
 import { END_TO_END, ALSO_UNITS } from './end-to-end.ts';
+import { SHARES } from './shares.ts';
 
 export const ROOT = join(import.meta.dirname, '../..');
 const IS_CI = process.env['KV_CI'] === '1';
 
+let found: readonly string[] | undefined;
+
 /** Paths from the root of the repository, sorted. */
-export function testFiles(): string[] {
-  return globSync('{libs,apps,clients,test,scripts,bench}/**/*.test.ts', {
+export function testFiles(): readonly string[] {
+  found ??= globSync('{libs,apps,clients,test,scripts,bench}/**/*.test.ts', {
     cwd: ROOT,
     exclude: ['**/node_modules', '**/dist'],
   }).sort();
+  return found;
 }
 
 export function matches(file: string, patterns: readonly string[]): boolean {
@@ -45,15 +49,22 @@ export function groups(): string[] {
 }
 
 /** The group of a suite is its folder in `test/`, or else its top folder, such as `libs`. */
-export function groupOf(file: string): string {
+function groupOf(file: string): string {
   return file.replace(/^test\//, '').replace(/\/.*/, '');
 }
 
-/** `word` is a selection of CI, the name of a group, or a part of a path. */
+/** The names of the shares in `npm run verify`. */
+export const SHARE_NAMES = SHARES.map((_, n) => `share-${n + 1}`);
+
+/** `word` is a selection of CI, a share, the name of a group, or a part of a path. */
 export function longSuitesNamed(word: string): string[] {
   const suites = longSuites();
   const selection = CI_SELECTIONS.get(word);
   if (selection !== undefined) return suites.filter((file) => matches(file, selection));
+  const share = SHARES[SHARE_NAMES.indexOf(word)];
+  const core = [...CI_SELECTIONS.values()].flat();
+  if (share !== undefined)
+    return suites.filter((file) => matches(file, share) && !matches(file, core));
   const group = suites.filter((file) => groupOf(file) === word);
   return group.length > 0 ? group : suites.filter((file) => file.includes(word));
 }

@@ -7,6 +7,7 @@ const USAGE = `npm run verify -- [GROUP | PART OF A PATH]… [--list] [FLAGS OF 
 
 Groups: ${groups().join(', ')}.
 \`ci\` and \`ci-compose\` are what CI runs, each suite in one layout.
+\`share-1\` to \`share-10\` divide the other suites.
 Without a name, all long suites run, which takes hours.
 --list prints the suites, and runs nothing.
 `;
