@@ -163,6 +163,9 @@ function reportError(error: unknown, command: string | undefined, isJson: boolea
   if (exitCode === ExitCode.noServer) process.exit();
 }
 
+const CAUSES_OF_RESET =
+  ', with https:// where the store has TLS. A gateway also closes new connections at its limit of open files: see its log';
+
 function hintsFor(error: unknown, command: string | undefined, exitCode: number): string[] {
   const hints: string[] = [];
   if (error instanceof UsageError && command !== undefined) {
@@ -170,8 +173,8 @@ function hintsFor(error: unknown, command: string | undefined, exitCode: number)
   }
   // An error with a request id comes from a gateway, and names the cause itself.
   if (error instanceof KvError && exitCode === ExitCode.noServer && error.requestId === undefined) {
-    const tlsHint = isReset(error) ? ', with https:// where the store has TLS' : '';
-    hints.push(`--endpoints or KVSTORE_ENDPOINTS name the gateways${tlsHint}`);
+    const causes = isReset(error) ? CAUSES_OF_RESET : '';
+    hints.push(`--endpoints or KVSTORE_ENDPOINTS name the gateways${causes}`);
   }
   if (KvError.is(error, 'UNAUTHENTICATED')) {
     hints.push(

@@ -41,8 +41,9 @@ const RENEW_MS = 1_000;
 /** An older report is not used, so a refused write waits for a new one. */
 const REPORT_MS_MAX = 3_000;
 const RETRY_AFTER_MS = 1_000;
-/** For a disk that has no room even for essential writes. */
-const NO_SPACE_LEFT = 'the disk of the leader is full: nothing was written.';
+/** For a disk that has no room even for essential writes, or if no member has named the cause. */
+const NO_SPACE_LEFT =
+  'the disk of the leader is full, or it cannot write its files: nothing was written.';
 const FREE_SPACE = 'Free space on the disk, or enlarge it';
 const STORE_FULL = 'store-full';
 const ASK_OPERATOR = 'Ask an operator to run `kvstore status`.';
