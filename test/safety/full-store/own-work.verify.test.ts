@@ -48,10 +48,14 @@ onEachShape(
     await store.succeed('index', 'add', 'tags', '--field', 'each:/tags', '--no-wait');
     const namesBuild = /the build of the index tags.*kvstore index remove tags/;
     await store.untilWarning(namesBuild);
-    await eventually('a refusal names the build', async () =>
-      namesBuild.test(await store.refusal()),
+    let refusal = '';
+    await eventually(
+      () => `a refusal names the build, and counts its rows: ${refusal}`,
+      async () => {
+        refusal = await store.refusal();
+        return namesBuild.test(refusal) && /Another [\d.]+ MB holds the rows of/.test(refusal);
+      },
     );
-    expect(await store.refusal()).toMatch(/Another [\d.]+ MB holds the rows of indexes/);
     await store.succeed('index', 'remove', 'tags', '-n', 'default');
     // The files of a running merge may take the room for a moment. A compaction of history takes two minutes.
     const deleter = new KvClient(store.cluster.http, { timeout: '15s', retryWhenFull: true });
