@@ -11,6 +11,8 @@ export interface Content {
   readonly keys: number;
   /** Limits the items of a batch where a full one takes minutes. */
   readonly batchItems?: number;
+  /** The most keys that a transaction can replace within the highest automatic work limit. */
+  readonly keysWithinWorkLimit?: number;
   /** Only the first keys get the lease, where all would exceed its limits. */
   readonly leasedKeys?: number;
   readonly isLeftOutOfCi?: true;
@@ -35,6 +37,7 @@ export const CONTENTS = {
     keys: amount(3, 64, 3),
     batchItems: amount(8, 200, 8),
     leasedKeys: 12,
+    keysWithinWorkLimit: 44,
     isJson: true,
     key: (n) => numbered(n).padEnd(Limits.keyBytesMax, 'k'),
     value: taggedValue,

@@ -85,6 +85,16 @@ export const FURTHER: Readonly<
       ],
     }),
   ],
+  'Transaction: within the work limit': [
+    'atomic',
+    (material) => ({
+      operations: entriesOf(material, material.content.keysWithinWorkLimit ?? 1).map((entry) => ({
+        type: 'PUT',
+        ...entry,
+        lease: undefined,
+      })),
+    }),
+  ],
   // What `kvstore apply` sends. The puts run although the scene has changed the range.
   'Transaction: a folder': [
     'atomic',

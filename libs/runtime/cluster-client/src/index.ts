@@ -45,7 +45,7 @@ export type {
   RequestStep,
   WriteResult,
 } from './kv-cluster.ts';
-export { type WorkLimitView, workLimitView } from './work-limit.ts';
+export { automaticLimitBytes, type WorkLimitView, workLimitView } from './work-limit.ts';
 export type { LogClock } from './log-clock.ts';
 export { roomBesideStore, roomForWrites, roomInStore } from './space/room.ts';
 export { isStoreFull } from './space/full-store.ts';

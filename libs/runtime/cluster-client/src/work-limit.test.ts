@@ -37,6 +37,10 @@ test.each([512, 4_096])(
   },
 );
 
+test('the limit stays at 256 MiB on a large machine', async () => {
+  expect(await tracked(automatic(24_000), [24_000])).toMatchObject({ bytes: 256 * MIB });
+});
+
 test('while a member is silent, the limit falls and does not rise', async () => {
   const low = { ...automatic(512), asksAgain: true };
   expect(await tracked(automatic(512), [1_024, 0])).toEqual(low);

@@ -11,6 +11,7 @@
 import {
   type WorkLimit,
   LEVEL_FLOOR,
+  WORK_LIMIT_MIN,
   workLimitFor,
   type WriteRequest,
 } from '@kvstore/state-machine';
@@ -19,6 +20,8 @@ import type { KvCluster, NodeStatus } from './kv-cluster.ts';
 
 const REQUEST_TIMEOUT_MS = 2_000;
 const RETRY = { pauseMsMin: 200, pauseMsMax: 30_000 };
+/** Every request waits while an atomic change is applied, and this much work takes seconds. */
+const AUTOMATIC_BYTES_MAX = 256 * 1024 ** 2;
 
 /** The work limit and the memory that it is based on, as the storages report them. */
 export interface WorkLimitView {
@@ -54,17 +57,20 @@ export function workLimitView(nodes: readonly NodeStatus[]): WorkLimitView | und
   };
 }
 
-/**
- * Builds the command that sets the work limit to `safeBytes`. With `ifAutomatic`, the command has
- * no effect if an operator has set a limit.
- */
-export function automaticLimitCommand({ safeBytes: bytes }: WorkLimitView): WriteRequest {
+/** A member that has not answered may have the least memory, so the limit then does not rise. */
+export function automaticLimitBytes({ safeBytes, silentMembers, limit }: WorkLimitView): number {
+  const bytes = Math.min(safeBytes, AUTOMATIC_BYTES_MAX);
+  return silentMembers.length === 0 ? bytes : Math.min(bytes, limit?.bytes ?? WORK_LIMIT_MIN);
+}
+
+/** With `ifAutomatic`, the command has no effect if an operator has set a limit. */
+export function automaticLimitCommand(view: WorkLimitView): WriteRequest {
   return {
     kind: 'set-work-limit',
     namespace: 'default',
     principal: 'work-limit',
     idempotencyKey: undefined,
-    limit: { bytes, isAutomatic: true },
+    limit: { bytes: automaticLimitBytes(view), isAutomatic: true },
     ifAutomatic: true,
   };
 }
@@ -116,7 +122,7 @@ export class WorkLimitTracker {
   }
 
   /**
-   * Sets the limit to the safe value if needed. Resolves to true if no further check is needed: an
+   * Sets the automatic limit if needed. Resolves to true if no further check is needed: an
    * operator has set the limit, or all members have answered and the limit was already correct.
    * After a change it resolves to false, because another gateway may have changed the limit
    * concurrently.
@@ -124,14 +130,10 @@ export class WorkLimitTracker {
   async #adjust(): Promise<boolean> {
     const view = workLimitView(await this.#options.fetchStatuses(REQUEST_TIMEOUT_MS));
     if (view?.limit === undefined) return false;
-    const { limit, safeBytes, silentMembers } = view;
-    if (!limit.isAutomatic) return true;
-    // A member that has not answered may have even less memory. So until all have answered, the
-    // limit may only be lowered (invariant 1).
-    const haveAllAnswered = silentMembers.length === 0;
-    const isChangeDue = haveAllAnswered ? safeBytes !== limit.bytes : safeBytes < limit.bytes;
+    if (!view.limit.isAutomatic) return true;
+    const isChangeDue = automaticLimitBytes(view) !== view.limit.bytes;
     if (isChangeDue)
       await this.#options.client.write(automaticLimitCommand(view), REQUEST_TIMEOUT_MS);
-    return !isChangeDue && haveAllAnswered;
+    return !isChangeDue && view.silentMembers.length === 0;
   }
 }

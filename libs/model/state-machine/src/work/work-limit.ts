@@ -25,7 +25,7 @@ const KEY = Uint8Array.of(Space.system, System.workLimit);
 export interface WorkLimit {
   readonly bytes: number;
   /**
-   * If true, gateways keep the limit at the `workLimitFor` value of the member with the least
+   * If true, gateways derive the limit from the `workLimitFor` value of the member with the least
    * memory. If false, an operator has set the limit.
    */
   readonly isAutomatic: boolean;

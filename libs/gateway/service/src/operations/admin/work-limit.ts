@@ -6,7 +6,7 @@
  * limit. An explicit limit above the safe one is accepted with a warning.
  */
 import type { Draft, WorkLimit as Shown } from '@kvstore/api';
-import { type WorkLimitView, workLimitView } from '@kvstore/cluster-client';
+import { automaticLimitBytes, type WorkLimitView, workLimitView } from '@kvstore/cluster-client';
 import { conditionFailed, failure, isFailure, orThrow } from '@kvstore/contract';
 import { WORK_LIMIT_MAX, WORK_LIMIT_MIN, type WorkLimit } from '@kvstore/state-machine';
 import { sizeText } from '@kvstore/std';
@@ -43,7 +43,7 @@ export const workLimitHandlers = {
     // Leave half of the timeout for the write. `view` is undefined if no storage has reported its
     // memory, in which case only an explicit limit can be set.
     const view = workLimitView(orThrow(await kv.status(Math.ceil(timeoutMs / 2))));
-    const chosenBytes = bytes ?? (view && automaticBytes(view));
+    const chosenBytes = bytes ?? (view && automaticLimitBytes(view));
     if (chosenBytes === undefined) return NO_STORAGE;
     const command = {
       kind: 'set-work-limit',
@@ -58,16 +58,6 @@ export const workLimitHandlers = {
     return isFailure(outcome) ? outcome : { limit: toReply(outcome, view) };
   },
 } satisfies Partial<Handlers>;
-
-/**
- * Chooses the automatic limit. A silent member, which did not answer, may have the least memory.
- * So the limit rises only if all members have answered.
- */
-function automaticBytes({ safeBytes, silentMembers, limit }: WorkLimitView): number {
-  return silentMembers.length === 0
-    ? safeBytes
-    : Math.min(safeBytes, limit?.bytes ?? WORK_LIMIT_MIN);
-}
 
 function toReply({ bytes, isAutomatic }: WorkLimit, view: WorkLimitView | undefined): Draft<Shown> {
   if (view === undefined) return { bytes, automatic: isAutomatic, warning: NO_STORAGE.detail };
