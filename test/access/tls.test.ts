@@ -96,6 +96,10 @@ withOpenssl('with mutual TLS, curl and the command line present a certificate', 
     code: 4,
     stderr: expect.stringContaining('--ca-file or KVSTORE_CA_FILE') as string,
   });
+  const plain = node.rest.replace('https', 'http');
+  await expect(kvstore('get', 'b', '--endpoints', plain)).rejects.toMatchObject({
+    stderr: expect.stringMatching(/where the store has TLS.*limit of open files/) as string,
+  });
   await expect(kvstore('get', 'b', '--cert-file', client.certFile)).rejects.toMatchObject({
     code: 2,
     stderr: expect.stringContaining('must be given together') as string,

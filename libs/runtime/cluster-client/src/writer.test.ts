@@ -19,6 +19,7 @@ import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import {
   chain,
   type Clock,
+  crash,
   encodeUtf8,
   logIndex,
   logTimeMs,
@@ -446,7 +447,7 @@ describe('a writer', () => {
     let pass: (ms: number) => Promise<void>;
     let answered: string[];
     const send = (key: string, partOf?: object, timeoutMs = 60_000): void => {
-      void client.write({ ...put(key), partOf }, timeoutMs).then(() => answered.push(key));
+      client.write({ ...put(key), partOf }, timeoutMs).then(() => answered.push(key), crash);
     };
     const passInSteps = async (ms: number): Promise<void> => {
       for (let step = 0; step < ms; step += 5) await pass(5);
@@ -457,7 +458,7 @@ describe('a writer', () => {
       answered = [];
       scripted.script.push((batch) => {
         scripted.heavy = { batch, hasRivals };
-        void pass(225);
+        pass(225).catch(crash);
         return { kind: 'committed', index: logIndex(1) };
       });
       const request = {};
