@@ -39,15 +39,9 @@ async function putTimesDuring(bystander: Worker, work: () => Promise<unknown>): 
   return ((await once(bystander, 'message')) as [number[]])[0];
 }
 
-/** One round of a loop. A removal needs keys to remove, and a restore keys to write. */
-async function runOnce(
-  clients: Clients,
-  workload: Workload,
-  { effect, ways }: Action,
-): Promise<string> {
-  if (effect === 'restore') await clients.send('REST', 'DeleteRange', { prefix: PREFIX });
+/** One round of a loop. A job or a restore lasts until its work is done. */
+async function runOnce(workload: Workload, { effect, ways }: Action): Promise<string> {
   const { code } = await (ways[0] as Action['ways'][number]).send();
-  if (effect === 'removal') await workload.fill();
   if (effect === 'job' || effect === 'restore') await workload.untilIdle();
   return code;
 }
@@ -67,7 +61,8 @@ async function measure(title: string, content: Content, teardown: Teardown): Pro
   });
   teardown.add(async () => void (await bystander.terminate()));
   const workload = new Workload(clients, content);
-  const effects = ['read', 'job', 'atomic', 'stepwise', 'removal', 'restore'] as const;
+  // A restore replays the log, so it comes before the writes.
+  const effects = ['read', 'job', 'restore', 'atomic', 'stepwise', 'removal'] as const;
   const actions = effects
     .flatMap((effect) => workload.actions(effect))
     .filter(({ name }) => pattern.test(`${name} on ${title}`));
@@ -80,11 +75,23 @@ async function measure(title: string, content: Content, teardown: Teardown): Pro
   for (const action of actions) {
     const beganMs = performance.now();
     const codes = new Set<string>();
-    const loopUntil = (ms: number) =>
-      putTimesDuring(bystander, async () => {
-        while (performance.now() - beganMs < ms)
-          codes.add(await runOnce(clients, workload, action).catch(String));
-      });
+    // A removal needs keys to remove, and a restore keys to write. Providing them is not measured.
+    const needsKeys = action.effect === 'removal' || action.effect === 'restore';
+    const loopUntil = async (ms: number): Promise<number[]> => {
+      const isDue = (): boolean => performance.now() - beganMs < ms;
+      const times: number[] = [];
+      while (isDue()) {
+        if (action.effect === 'restore')
+          await clients.send('REST', 'DeleteRange', { prefix: PREFIX });
+        const loop = async (): Promise<void> => {
+          do codes.add(await runOnce(workload, action).catch(String));
+          while (!needsKeys && isDue());
+        };
+        times.push(...(await putTimesDuring(bystander, loop)));
+        if (needsKeys) await workload.fill();
+      }
+      return times;
+    };
     const times = await loopUntil(FIRST_LOOK_MS);
     if (!(median(times) < boundOf(usualMs) / 4)) times.push(...(await loopUntil(SECOND_LOOK_MS)));
     const name = `${action.name} on ${title}`;

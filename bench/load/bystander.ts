@@ -17,11 +17,17 @@ async function timePut(): Promise<number> {
   return response.ok ? performance.now() - beganMs : Infinity;
 }
 
+function send(): void {
+  puts.push(timePut().catch(() => Infinity));
+}
+
 parentPort?.on('message', async (message: 'start' | 'stop') => {
   clearInterval(timer);
   const times = await Promise.all(puts);
   puts = [];
-  if (message === 'start')
-    timer = setInterval(() => puts.push(timePut().catch(() => Infinity)), PERIOD_MS);
+  if (message === 'start') {
+    timer = setInterval(send, PERIOD_MS);
+    send();
+  }
   parentPort?.postMessage(times, []);
 });
