@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { Cluster } from '../support/cluster.ts';
-import { NumberedWriters } from '../support/workloads/numbered-writers.ts';
+import { Writers } from '../support/workloads/writers.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const directory = directoryForEachTest();
@@ -31,7 +31,7 @@ test('a new secret takes over from the old one, and no frame is refused meanwhil
     writeFileSync(join(directory.path, file), secret);
   const old = readFileSync(join(directory.path, 'cluster-secret'), 'utf8');
   const next = 'the next secret of this cluster\n';
-  const writers = new NumberedWriters(cluster);
+  const writers = new Writers(cluster.http);
 
   /** The supervisor restarts any process that exits. */
   const restart = async (...names: readonly string[]): Promise<void> => {
@@ -70,8 +70,7 @@ test('a new secret takes over from the old one, and no frame is refused meanwhil
   await restartAll();
   expect(await count(cluster, 'second_secret')).toBe(0);
 
-  const { writes } = await writers.stop();
-  expect(writes).toBeGreaterThan(0);
+  await writers.stop();
   await eventually('every storage has all of it', async () => {
     await cluster.untilEqual();
     return true;

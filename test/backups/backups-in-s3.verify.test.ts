@@ -9,7 +9,7 @@ import { eventually, TcpProxy } from '@kvstore/testing';
 import { listed } from '../../libs/backup/src/target/target-conformance.test-support.ts';
 import { Cluster, killLeftoverClusters, LAYOUTS } from '../support/cluster.ts';
 import { runCli } from '../support/command-line.ts';
-import { RecordedWriters } from '../support/workloads/recorded-writers.ts';
+import { keysAt, Writers } from '../support/workloads/writers.ts';
 import { hasSwift, startSwiftIn, type Swift, SWIFT_ADMIN } from '../support/peers/swift-server.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { fillDisk, mountTmpfs } from '../support/host/tmpfs.ts';
@@ -23,7 +23,7 @@ let directory: ReturnType<typeof temporaryDirectory>;
 let disk: ReturnType<typeof mountTmpfs>;
 let swift: Swift;
 let proxy: TcpProxy;
-let writers: RecordedWriters | undefined;
+let writers: Writers | undefined;
 
 const pathOf = (name: string): string => join(directory.path, name);
 const endpoint = (): string => `http://127.0.0.1:${proxy.port}`;
@@ -81,7 +81,7 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
     client.destroy();
   });
   afterEach(async () => {
-    await writers?.stop();
+    await writers?.abandon();
     await killLeftoverClusters();
     await TcpProxy.closeAll();
     await swift.stop();
@@ -110,7 +110,8 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
   test('restores to a time and to 20 revisions match what was acknowledged to the writers', async () => {
     const old = await startCluster('old', LAYOUTS.services);
     await backup(old, 'now');
-    const writes = (writers = new RecordedWriters(old.http[0]!));
+    const prefixes = Array.from({ length: 25 }, (_, n) => `${n}/`);
+    const writes = (writers = new Writers(old.http[0]!, { count: 16, prefixes, pauseMs: 0 }));
     await writes.more(1_000);
     await backup(old, 'now');
 
@@ -127,7 +128,7 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
       return said.includes('out of space');
     };
     await eventually('a backup names the full disk', isRefused, PATIENCE_MS);
-    const time = writes.acknowledged.at(-1)!.updated_at;
+    const time = writes.acknowledged.at(-1)!.time!;
     await writes.more(1_000);
     rmSync(pathOf('swift/ballast'));
     await backup(old, 'now');
@@ -137,23 +138,23 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
     await untilArchived(old);
     old.expectAllRun();
     await old.kill('backup-1', ...old.names('consensus', 'storage'));
-    await Promise.all([writes.stop(), old.stop()]);
+    await Promise.all([writes.abandon(), old.stop()]);
     rmSync(pathOf('old'), { recursive: true });
 
     const fresh = await startCluster('fresh', LAYOUTS.nodes);
     const restored = await backup(fresh, 'restore', '--time', time);
     const { source } = restored as { source: { cluster_id: string; revision: number } };
-    const until = writes.acknowledged.filter(({ updated_at }) => updated_at <= time);
+    const until = writes.acknowledged.filter((write) => write.time! <= time);
     const last = until.reduce((most, { revision }) => Math.max(most, revision), 0);
     expect(source.revision).toBe(last);
-    expect(await contentOf(fresh)).toEqual(writes.at(last));
+    expect(await contentOf(fresh)).toEqual(keysAt(writes.acknowledged, last));
 
     const random = new SeededRandom(1);
     for (let n = 0; n < 20; n++) {
       const { revision } = safe[random.below(safe.length)]!;
       const point = ['--from', source.cluster_id, '--revision', String(revision)];
       await backup(fresh, 'restore', '--replace', '--all', ...point);
-      expect(await contentOf(fresh)).toEqual(writes.at(revision));
+      expect(await contentOf(fresh)).toEqual(keysAt(writes.acknowledged, revision));
     }
   });
 });

@@ -8,7 +8,7 @@ import { backupCommand, runCli } from '../support/command-line.ts';
 import { Member } from '../support/member.ts';
 import { webhookReceiver } from '../support/peers/sink-receiver.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-import { RecordedWriters } from '../support/workloads/recorded-writers.ts';
+import { keysAt, type Write, Writers } from '../support/workloads/writers.ts';
 
 const KEY = Buffer.alloc(32, 7).toString('base64');
 
@@ -44,16 +44,9 @@ interface Restored {
 
 const backup = backupCommand<Restored>;
 
-interface Acknowledged {
-  readonly revision: number;
-  readonly key: string;
-  /** Undefined if the key was deleted. */
-  readonly value: string | undefined;
-}
-
 /** Records the acknowledged writes of a client, in order. */
 class Writes {
-  readonly all: Acknowledged[] = [];
+  readonly all: Write[] = [];
   readonly #node: Member;
 
   constructor(node: Member) {
@@ -72,17 +65,6 @@ class Writes {
       const revision = Number(answer.headers.get('kv-revision'));
       if (answer.ok) this.all.push({ revision, key, value });
     }
-  }
-
-  /** The keys as they were at a revision. */
-  at(revision: number): Record<string, string> {
-    const keys = new Map<string, string>();
-    for (const each of this.all) {
-      if (each.revision > revision) break;
-      if (each.value === undefined) keys.delete(each.key);
-      else keys.set(each.key, each.value);
-    }
-    return Object.fromEntries(keys);
   }
 }
 
@@ -128,7 +110,7 @@ longTest()(
     const first = await start('first');
     const toTime = backup(first, 'restore', '--time', time.toISOString());
     expect(toTime).toMatchObject({ status: 0, stderr: OPEN_WARNING, rows: [{ phase: 'done' }] });
-    expect(await contentOf(first)).toEqual(writes.at(middle));
+    expect(await contentOf(first)).toEqual(keysAt(writes.all, middle));
     const [{ source, new_revision: present }] = toTime.rows as [Restored];
     expect(present).toBeGreaterThan(last + 1_000_000);
 
@@ -152,7 +134,7 @@ longTest()(
       status: 1,
       stderr: expect.stringContaining('replace') as string,
     });
-    expect(await contentOf(first, 'k/')).toEqual(writes.at(middle));
+    expect(await contentOf(first, 'k/')).toEqual(keysAt(writes.all, middle));
     const part = ['restore', '--prefix', 'k/1', '--literal', '--replace', ...from];
     const confirmed = [...part, '--plan', backup(first, ...part, '--dry-run').rows[0]!.plan];
     await fetch(first.url('k/1-late'), { method: 'PUT', body: 'unconfirmed' });
@@ -162,8 +144,10 @@ longTest()(
     const isInside = ([key]: readonly [string, string]): boolean => key.startsWith('k/1');
     expect(await contentOf(first)).toEqual({
       other: 'stays',
-      ...Object.fromEntries(Object.entries(writes.at(middle)).filter((each) => !isInside(each))),
-      ...Object.fromEntries(Object.entries(writes.at(last)).filter(isInside)),
+      ...Object.fromEntries(
+        Object.entries(keysAt(writes.all, middle)).filter((each) => !isInside(each)),
+      ),
+      ...Object.fromEntries(Object.entries(keysAt(writes.all, last)).filter(isInside)),
     });
     await first.stop();
 
@@ -171,12 +155,12 @@ longTest()(
     const revision = writes.all[130]!.revision;
     const to = ['--from', source.cluster_id];
     expect(backup(second, 'restore', ...to, '--revision', String(revision)).status).toBe(0);
-    expect(await contentOf(second)).toEqual(writes.at(revision));
+    expect(await contentOf(second)).toEqual(keysAt(writes.all, revision));
     expect(backup(second, 'restore', ...to).status).toBe(1);
     expect(backup(second, 'restore', ...to, '--replace', '--all').rows).toMatchObject([
       { source: { revision: last } },
     ]);
-    expect(await contentOf(second)).toEqual(writes.at(last));
+    expect(await contentOf(second)).toEqual(keysAt(writes.all, last));
     await second.stop();
   },
 );
@@ -256,19 +240,19 @@ longTest().each(eachLayout({ inCi: 'services' }))(
     });
     const [rest] = cluster.http as readonly [string];
     expect(backup({ rest }, 'restore')).toMatchObject({ status: 0, stderr: OPEN_WARNING });
-    expect(await contentOf({ rest })).toEqual(writes.at(Infinity));
+    expect(await contentOf({ rest })).toEqual(keysAt(writes.all, Infinity));
     cluster.expectAllRun();
   },
 );
 
 test('the backups of a node that stops under writes have all that it acknowledged', async () => {
   const old = await start('old');
-  const writers = new RecordedWriters(old.rest);
+  const writers = new Writers(old.rest, { count: 16, pauseMs: 0 });
   await eventually('the log is archived', async () =>
     /archived_index [1-9]/.test(await (await fetch(old.metrics)).text()),
   );
   expect(await old.stop()).toBe(0);
-  await writers.stop();
+  await writers.abandon();
   const [restored] = backup(await start('new'), 'restore').rows;
   const newest = writers.acknowledged.reduce((max, { revision }) => Math.max(max, revision), 1);
   expect(restored?.source.revision).toBeGreaterThanOrEqual(newest);

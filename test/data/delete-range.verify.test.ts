@@ -5,7 +5,7 @@
 import { eventually } from '@kvstore/testing';
 import { Cluster, EACH_LAYOUT } from '../support/cluster.ts';
 import { manyKey, putMany } from '../support/workloads/many-keys.ts';
-import { NumberedWriters } from '../support/workloads/numbered-writers.ts';
+import { Writers } from '../support/workloads/writers.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const KEYS = 100_000;
@@ -43,7 +43,7 @@ test.each(EACH_LAYOUT)(
       },
       100_000,
     );
-    const writers = new NumberedWriters(cluster, 2);
+    const writers = new Writers(cluster.http, { count: 2 });
     const first = remove();
     await eventually('the first step is done', async () => {
       return (await fetch(`${api}/keys/${manyKey('doomed/', 0)}`)).status === 404;

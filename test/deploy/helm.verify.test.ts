@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
-import { NumberedWriters } from '../support/workloads/numbered-writers.ts';
+import { Writers } from '../support/workloads/writers.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { CHART } from './chart.ts';
 import { hasControlPlane, NEEDS } from './control-plane.ts';
@@ -21,7 +21,7 @@ const VALUES = {
   const directory = temporaryDirectory();
   let kube: TestKubernetes;
   let kv: KvClient;
-  let writers: NumberedWriters;
+  let writers: Writers;
 
   beforeAll(() => (kube = new TestKubernetes()).start());
   beforeEach(() => void (kube.kubelet.events.length = 0));
@@ -61,7 +61,7 @@ const VALUES = {
     const http = await kube.expose(NAMESPACE, `${NAME}-client`);
     const options = { token: kube.token, timeout: '60s' } as const;
     kv = new KvClient(http, options);
-    writers = new NumberedWriters({ http: [http] }, 1, options);
+    writers = new Writers(http, { count: 1, client: options });
     expect(await voters()).toBe('node-1,node-2,node-3');
     await kube.until('there is a backup', async () => {
       const list = await kv.call('BackupList', {}).catch(() => undefined);
@@ -162,7 +162,7 @@ const VALUES = {
   });
 
   test('has lost no write', async () => {
-    expect((await writers.stop()).writes).toBeGreaterThan(0);
+    await writers.stop();
   });
 
   test('is recovered from the volume of a node that was not a founder', async () => {

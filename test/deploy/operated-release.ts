@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { KvClient, type KvClientOptions } from '@kvstore/client';
 import type { KvStoreCluster } from '../../apps/operator/src/status.ts';
 import { root } from '../support/member.ts';
-import { NumberedWriters } from '../support/workloads/numbered-writers.ts';
+import { Writers } from '../support/workloads/writers.ts';
 import { CHART } from './chart.ts';
 import type { Files, PodProcess } from './pods.ts';
 import { TestKubernetes } from './test-kubernetes.ts';
@@ -14,7 +14,7 @@ const WRITE_PAUSE_MS = 100;
 export class OperatedRelease {
   readonly kube = new TestKubernetes();
   kv!: KvClient;
-  writers!: NumberedWriters;
+  writers!: Writers;
   /** Called when an operator has carried out a step. */
   onStep: ((kind: string, operator: PodProcess) => void) | undefined;
   #values: object = { minReadySeconds: 0 };
@@ -43,7 +43,7 @@ export class OperatedRelease {
     const options = { token: this.kube.token, timeout: '120s', ...more } as const;
     this.kv = new KvClient(http, options);
     await this.kube.until('it serves', () => this.voters().then(Boolean, () => false));
-    this.writers = new NumberedWriters({ http: [http] }, 2, options, WRITE_PAUSE_MS);
+    this.writers = new Writers(http, { count: 2, client: options, pauseMs: WRITE_PAUSE_MS });
   }
 
   /** Keeps the values of earlier calls. */

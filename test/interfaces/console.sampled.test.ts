@@ -6,7 +6,7 @@ import { amount, eventually, longTest, some } from '@kvstore/testing';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
 import { Cluster, killLeftoverClusters } from '../support/cluster.ts';
 import { ConsolePage } from '../support/console-page.ts';
-import { NumberedWriters } from '../support/workloads/numbered-writers.ts';
+import { Writers } from '../support/workloads/writers.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const describeInBrowser = browserPath === undefined ? describe.skip : describe;
@@ -442,7 +442,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
   longTest()(
     'the cluster is followed through the loss of its leader, with plots of its requests',
     async () => {
-      const writers = new NumberedWriters(cluster, 2);
+      const writers = new Writers(cluster.http, { count: 2 });
       await page.shows(/Leader node-\d Healthy 3 of 3/);
       await page.shows(/ put [1-9]/);
       const isDrawn = `[...document.querySelectorAll('.plot canvas')].map((canvas) =>

@@ -21,7 +21,7 @@ import {
   writeMarkers,
 } from '../../support/stored/encrypted-data.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
-import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
+import { Writers } from '../../support/workloads/writers.ts';
 
 const TEST_MS = 300_000;
 const STEP_MS = 90_000;
@@ -73,7 +73,7 @@ test.each(EACH_LAYOUT)(
     const next = newKeyFile(directory.path, 'next.key');
     const withNext = { ...env, KVSTORE_ENCRYPTION_KEY_FILE: next };
     cluster = await started(args, { ...withNext, KVSTORE_ENCRYPTION_PREVIOUS: key });
-    const writers = new NumberedWriters(cluster, 2);
+    const writers = new Writers(cluster.http, { count: 2 });
     await reseal(restOf(cluster));
     await writers.stop();
     expect(await keysInUse(restOf(cluster))).not.toContain(old);

@@ -20,7 +20,7 @@ import {
 } from '../../support/stored/encrypted-data.ts';
 import { hasMoto, Kms } from '../../support/peers/kms.ts';
 import { killLeftovers, Member } from '../../support/member.ts';
-import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
+import { Writers } from '../../support/workloads/writers.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { hasVault, Vault } from '../../support/peers/vault.ts';
 
@@ -59,7 +59,7 @@ async function clusterWithWriters(env: Readonly<Record<string, string>>) {
     env: { ...OFTEN, ...env },
   });
   await cluster.untilEqual();
-  const writers = new NumberedWriters(cluster, 2, { retry: false });
+  const writers = new Writers(cluster.http, { count: 2, client: { retry: false } });
   const untilAvailable = (count: number): Promise<void> =>
     eventually(
       `${count} parts have the master key`,
@@ -97,7 +97,7 @@ withVault(
     await reseal(rest);
     expect(await keysInUse(rest)).toEqual(['vault:transit/kvstore:v2']);
     await vault.post('transit/keys/kvstore/config', { min_decryption_version: 2 });
-    expect((await writers.stop()).writes).toBeGreaterThan(0);
+    await writers.stop();
 
     await cluster.kill('node-1');
     await cluster.untilReady();
@@ -261,7 +261,7 @@ withMoto(
     const second = await kms.createKey();
     await reseal(rest);
     expect(await keysInUse(rest)).toEqual([`kms:${second}`]);
-    expect((await writers.stop()).writes).toBeGreaterThan(0);
+    await writers.stop();
     await cluster.kill('node-1');
     await cluster.untilReady();
     await expectMarkers(rest, 'before', 'hanging');

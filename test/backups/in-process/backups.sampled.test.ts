@@ -34,19 +34,13 @@ import {
 } from '@kvstore/testing';
 import { del, put } from '../../support/requests.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
+import { keysAt, type Write } from '../../support/workloads/writers.ts';
 
 const CLUSTER_ID = '7e57c1a5-0000-4000-8000-000000000000';
 const KEYS = 200;
 const WRITERS = 8;
 /** Writes per writer in each round. */
 const WRITES = 50;
-
-/** An acknowledged write: the value of a key from a revision on. The value is undefined for a delete. */
-interface Acknowledged {
-  readonly revision: number;
-  readonly key: string;
-  readonly value: string | undefined;
-}
 
 let directory: ReturnType<typeof temporaryDirectory>;
 let cluster: LocalCluster;
@@ -86,8 +80,8 @@ afterEach(async () => {
 });
 
 /** Writes `WRITES` times with each writer, and returns what was acknowledged. */
-async function write(round: number): Promise<Acknowledged[]> {
-  const acknowledged: Acknowledged[] = [];
+async function write(round: number): Promise<Write[]> {
+  const acknowledged: Write[] = [];
   const writer = async (seed: number): Promise<void> => {
     const random = new SeededRandom(seed);
     for (let n = 0; n < WRITES; n++) {
@@ -181,13 +175,8 @@ test('random revisions since the first backup are restored as they were acknowle
     for await (const { key, value } of new LiveKeys(scratch, restored.revision)) {
       found.set(decodeUtf8(key), decodeUtf8(value as Uint8Array));
     }
-    const expected = new Map<string, string>();
-    for (const each of acknowledged) {
-      if (each.revision > at) break;
-      if (each.value === undefined) expected.delete(each.key);
-      else expected.set(each.key, each.value);
-    }
-    expect([...found]).toEqual([...expected].sort(([a], [b]) => (a < b ? -1 : 1)));
+    const expected = Object.entries(keysAt(acknowledged, at));
+    expect([...found]).toEqual(expected.toSorted(([a], [b]) => (a < b ? -1 : 1)));
     await scratch.close();
   }
   await thread.close();

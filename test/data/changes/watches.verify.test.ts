@@ -1,7 +1,7 @@
 /** A thousand watchers of their own keys and ten of all, while the processes that serve them are killed in turn. */
-import { eventually } from '@kvstore/testing';
+import { KvClient } from '@kvstore/client';
 import { directoryForEachTest } from '../../support/test-directory.ts';
-import { BusyWriters } from '../../support/workloads/busy-writers.ts';
+import { Writers } from '../../support/workloads/writers.ts';
 import { Cluster, EACH_LAYOUT } from '../../support/cluster.ts';
 import { closeLeftoverWatchers, Watchers } from '../../support/workloads/watchers.ts';
 
@@ -22,11 +22,7 @@ test.each(EACH_LAYOUT)(
     for (const protocol of ['sse', 'websocket', 'graphql'] as const) {
       await watchers.add(protocol, [...prefixes.slice(0, 49), '']);
     }
-    const writers = new BusyWriters(cluster, prefixes, 16);
-    const progress = async (): Promise<void> => {
-      const enough = writers.written + WRITES_BETWEEN;
-      await eventually('writes go on', () => writers.written > enough);
-    };
+    const writers = new Writers(cluster.http, { count: 16, prefixes, deletes: true, pauseMs: 0 });
     for (let kill = 0; kill < KILLS; kill++) {
       const victims = [
         `gateway-${1 + (kill % 2)}`,
@@ -34,13 +30,14 @@ test.each(EACH_LAYOUT)(
         await cluster.leader(),
       ];
       const victim = cluster.processWith(victims[kill % victims.length] as string);
-      await progress();
+      await writers.more(WRITES_BETWEEN);
       await cluster.kill(victim);
-      await progress();
+      await writers.more(WRITES_BETWEEN);
       await cluster.startAgain(victim);
       await cluster.untilReady();
     }
-    await watchers.stop(await writers.stop());
+    await writers.stop();
+    await watchers.stop((await new KvClient(cluster.http).put('last', 'x')).revision);
     expect(watchers.reconnects).toBeGreaterThan(KILLS);
   },
 );

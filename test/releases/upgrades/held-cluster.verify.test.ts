@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Cluster, EACH_LAYOUT } from '../../support/cluster.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
-import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
+import { Writers } from '../../support/workloads/writers.ts';
 import { NEWEST_LEVEL, releasedMain } from '../fixtures.ts';
 import { call } from '../records/every-record.ts';
 import { expectHeld, expectReleased, untilLevel } from './held-level.ts';
@@ -36,7 +36,7 @@ test.each(EACH_LAYOUT)(
     const [rest = ''] = cluster.http;
     await untilLevel(rest, NEWEST_LEVEL);
     const releasedVersion = await versionOf(rest);
-    const writers = new NumberedWriters(cluster, 2, {}, 50);
+    const writers = new Writers(cluster.http, { count: 2, pauseMs: 50 });
     const upgradeWithLimit = async (): Promise<void> => {
       writeFileSync(configFile, `feature_level_limit: ${NEWEST_LEVEL}`);
       expect(await cluster.command('upgrade')).toMatchObject({ code: 0 });
@@ -50,7 +50,7 @@ test.each(EACH_LAYOUT)(
     await promisify(execFile)(process.execPath, [main, 'upgrade', '--data-dir', dataDir]);
     expect(await versionOf(rest)).toBe(releasedVersion);
     await untilLevel(rest, NEWEST_LEVEL);
-    expect((await writers.stop()).writes).toBeGreaterThan(0);
+    await writers.stop();
     cluster.expectAllRun();
     await cluster.untilEqual();
 

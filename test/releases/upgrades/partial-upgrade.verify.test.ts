@@ -1,7 +1,7 @@
 /** Processes of the newest release and of this build are one cluster: upgraded one by one, and rolled back. */
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
-import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
+import { Writers } from '../../support/workloads/writers.ts';
 import { NEWEST_LEVEL } from '../fixtures.ts';
 import { MixedCluster } from './mixed-cluster.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
@@ -11,7 +11,7 @@ const directory = directoryForEachTest();
 test('a partly upgraded cluster is rolled back without losing a write', async () => {
   const mixed = await MixedCluster.start(directory.path);
   const { cluster } = mixed;
-  const writers = new NumberedWriters(cluster);
+  const writers = new Writers(cluster.http);
   const some = ['storage-1', 'consensus-1', 'gateway-1'];
   await mixed.replace('current', ...some);
   await cluster.untilReady();
@@ -32,7 +32,7 @@ test('the feature level rises with the last process that is upgraded', async () 
   const { cluster } = mixed;
   await mixed.replace('current', 'gateway-1');
   await cluster.untilReady();
-  const writers = new NumberedWriters(cluster);
+  const writers = new Writers(cluster.http);
   await mixed.replace('current', 'consensus-1');
   await eventually('one is left', async () => {
     const { feature_level: level, upgrade_pending: pending } = await mixed.upgrade();

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster, killLeftoverClusters } from '../../support/cluster.ts';
 import { root } from '../../support/member.ts';
-import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
+import { Writers } from '../../support/workloads/writers.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
 const directory = temporaryDirectory();
@@ -32,7 +32,7 @@ function anotherBuild(): string {
 /** Returns the processes that were not replaced. */
 async function upgradeUnderLoad(cluster: Cluster): Promise<readonly string[]> {
   const before = pidsOf(cluster);
-  const writers = new NumberedWriters(cluster);
+  const writers = new Writers(cluster.http);
   expect(await cluster.command('upgrade')).toEqual({
     code: 0,
     output: expect.stringContaining('every process runs this version\n'),

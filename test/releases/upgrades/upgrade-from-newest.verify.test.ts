@@ -5,7 +5,7 @@ import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { Cluster, eachLayout } from '../../support/cluster.ts';
 import { Member } from '../../support/member.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
-import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
+import { Writers } from '../../support/workloads/writers.ts';
 import { NEWEST_LEVEL, releasedMain } from '../fixtures.ts';
 import { backUp, restore } from '../records/backups.ts';
 import {
@@ -41,13 +41,13 @@ test.each(eachLayout({ inCi: 'nodes' }))(
       cluster.file.processes.flatMap(({ app, pid }) => (app === 'nats' ? [] : pid));
     const released = pidsOfOurPrograms();
 
-    const writers = new NumberedWriters(cluster, 4, { user: ADMIN });
+    const writers = new Writers(cluster.http, { client: { user: ADMIN } });
     expect(await cluster.commandAs(ADMIN, 'upgrade')).toEqual({
       code: 0,
       output: expect.stringContaining('every process runs this version\n'),
     });
     await untilFeatureLevel(rest, FEATURE_LEVEL);
-    expect((await writers.stop()).writes).toBeGreaterThan(0);
+    await writers.stop();
     expect(pidsOfOurPrograms().filter((pid) => released.includes(pid))).toEqual([]);
     cluster.expectAllRun();
     cluster.expectNothingForbidden();

@@ -6,7 +6,7 @@ import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
 import type { Cluster } from '../../support/cluster.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
-import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
+import { Writers } from '../../support/workloads/writers.ts';
 import { NEWEST_LEVEL } from '../fixtures.ts';
 import { MixedCluster } from './mixed-cluster.ts';
 
@@ -39,7 +39,7 @@ test.each([
   ['gateways first', [...GATEWAYS, ...MEMBERS]],
   ['gateways last', [...MEMBERS, ...GATEWAYS]],
 ])('%s: nothing is lost or applied twice, and the level rises in the end', async (_, order) => {
-  const writers = new NumberedWriters(cluster, CLIENTS);
+  const writers = new Writers(cluster.http, { count: CLIENTS });
   for (const [place, name] of order.entries()) {
     await mixed.replace('current', name);
     await cluster.untilReady();
@@ -61,7 +61,7 @@ test.each([
 });
 
 test('half of the cluster is upgraded, rolled back and upgraded again, with kills; after that a rollback is impossible', async () => {
-  const writers = new NumberedWriters(cluster, CLIENTS);
+  const writers = new Writers(cluster.http, { count: CLIENTS });
   const half = ['storage-1', 'consensus-1', 'consensus-2', 'gateway-2'];
   for (const build of ['current', 'released', 'current'] as const) {
     for (const name of half) {
