@@ -43,8 +43,8 @@ beforeAll(async () => {
   };
   await prefill(system, Operations);
 });
-afterAll(() => {
-  killLeftovers();
+afterAll(async () => {
+  await killLeftovers();
   directory.remove();
 });
 

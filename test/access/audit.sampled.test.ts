@@ -22,7 +22,7 @@ beforeEach(() => {
   ends.push(() => directory.remove());
 });
 afterEach(async () => {
-  killLeftovers();
+  await killLeftovers();
   for (const end of ends.splice(0).reverse()) await end();
 });
 

@@ -7,7 +7,6 @@ import { promisify } from 'node:util';
 import { Authority } from '@kvstore/tls/authority';
 import { eventually, longTest } from '@kvstore/testing';
 import { Cluster } from '../support/cluster.ts';
-import { serviceEnvironment, ServiceProcess } from '../support/service-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const run = promisify(execFile);
@@ -46,9 +45,8 @@ longTest()(
     cluster.expectNothingForbidden();
 
     // A process that knows the password, and has no certificate or that of another authority.
-    const storage = serviceEnvironment(cluster, folder.path, 'storage', 'node-1');
-    const env = { ...storage, KVSTORE_DATA_DIR: join(folder.path, 'stranger') };
-    const plain = await new ServiceProcess('storage', env).refusal();
+    const env = { KVSTORE_DATA_DIR: join(folder.path, 'stranger') };
+    const plain = await cluster.launchBeside('storage', 'node-1', env).refusal();
     expect(plain).toMatch(/NATS_TLS.*nats_tls\.ca_file/);
     const foreign = Authority.open(join(folder.path, 'foreign'), 'foreign');
     const { certFile, keyFile } = foreign.ensureCertificate('storage-1', {
@@ -61,7 +59,7 @@ longTest()(
       KVSTORE_NATS_TLS_CERT_FILE: certFile,
       KVSTORE_NATS_TLS_KEY_FILE: keyFile,
     };
-    expect(await new ServiceProcess('storage', stranger).refusal()).toContain(
+    expect(await cluster.launchBeside('storage', 'node-1', stranger).refusal()).toContain(
       'refuses the certificate of this process',
     );
     expect(await cluster.stop()).toBe(0);

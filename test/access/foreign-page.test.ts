@@ -91,7 +91,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
   afterAll(async () => {
     await browser.close();
     site.close();
-    killLeftovers();
+    await killLeftovers();
     directory.remove();
   });
 

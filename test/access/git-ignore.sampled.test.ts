@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { longTest } from '@kvstore/testing';
-import { NEWEST_LEVEL, releasedNode } from '../releases/fixtures.ts';
+import { NEWEST_LEVEL, releasedPackage } from '../releases/fixtures.ts';
 import { backUp } from '../releases/records/backups.ts';
 import { Cluster } from '../support/cluster.ts';
 import { runCli } from '../support/command-line.ts';
@@ -57,7 +57,7 @@ test('configure ignores only its subfolders in a folder of the user', async () =
 test('a node ignores the data, backups and audit files of the newest release, which still opens them', async () => {
   writeUserFile('backups/README');
   const options = { dataDir: directory.path, env: { ...WITH_BACKUPS, ...WITH_AUDIT } };
-  const released = { ...options, program: releasedNode() };
+  const released = { ...options, build: releasedPackage() };
   const held = {
     ...options,
     args: ['--feature-level-limit', String(NEWEST_LEVEL)],

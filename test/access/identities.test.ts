@@ -17,7 +17,7 @@ const folder = temporaryDirectory();
 const [issuer, audience] = ['https://login.example.org', 'kvstore'];
 let slapd: Slapd | undefined;
 afterAll(async () => {
-  killLeftovers();
+  await killLeftovers();
   await slapd?.stop();
   folder.remove();
 });

@@ -19,7 +19,7 @@ const server = authority.issue('server', { name: 'localhost', names });
 const client = authority.issue('client', { name: 'admin', use: 'clientAuth' });
 
 afterEach(async () => {
-  killLeftovers();
+  await killLeftovers();
   await killLeftoverClusters();
 });
 afterAll(() => folder.remove());

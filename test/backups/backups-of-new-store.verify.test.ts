@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { eventually, freePort, NatsServer } from '@kvstore/testing';
 import { kvstore } from '../support/command-line.ts';
-import { killLeftoverServices, ServiceProcess } from '../support/service-process.ts';
+import { type App, killLeftovers, Member } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const WAIT_MS = 120_000;
@@ -11,7 +11,7 @@ const directory = temporaryDirectory();
 const path = (...names: readonly string[]): string => join(directory.path, ...names);
 
 afterAll(async () => {
-  await killLeftoverServices();
+  await killLeftovers();
   await NatsServer.endAll();
   directory.remove();
 });
@@ -27,16 +27,17 @@ test('the gateway and the backup service follow the new store, which gets its ow
   const nats = await NatsServer.start({ jetstream: true });
   const port = await freePort();
   const http = `http://127.0.0.1:${port}`;
-  const start = (app: 'consensus' | 'storage' | 'gateway' | 'backup', dataDir: string) =>
-    new ServiceProcess(app, {
-      KVSTORE_DATA_DIR: path(dataDir),
-      KVSTORE_CLUSTER_SECRET: 'the secret of this test cluster',
-      KVSTORE_INITIAL_CLUSTER: 'node-1',
-      KVSTORE_NATS_URL: nats.url,
-      KVSTORE_HTTP_PORT: String(port),
-      KVSTORE_GRPC_PORT: '0',
-      KVSTORE_METRICS_PORT: '0',
-      ...(app === 'backup' && { KVSTORE_BACKUP_FOLDER: path('backups') }),
+  const start = (app: App, dataDir: string) =>
+    Member.launch({
+      dataDir: path(dataDir),
+      app,
+      ports: { http: port },
+      env: {
+        KVSTORE_CLUSTER_SECRET: 'the secret of this test cluster',
+        KVSTORE_INITIAL_CLUSTER: 'node-1',
+        KVSTORE_NATS_URL: nats.url,
+        ...(app === 'backup' && { KVSTORE_BACKUP_FOLDER: path('backups') }),
+      },
     });
   const startStore = () => [start('consensus', 'node'), start('storage', 'node')];
   async function run(...words: readonly string[]): Promise<string> {

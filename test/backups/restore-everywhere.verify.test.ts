@@ -2,10 +2,11 @@
 import { mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { needsRootOnLinux } from '@kvstore/testing';
-import { type Program, stopPrograms } from '../etcd/programs/programs.ts';
+import { stopPrograms } from '../etcd/programs/programs.ts';
 import { PrivateNetwork, type Shell } from '../support/host/private-network.ts';
 import { installedPackage } from '../support/installed-package.ts';
 import { OFFLINE_AWS } from '../support/offline-aws.ts';
+import type { Program } from '../support/program.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const TEST_MS = 400_000;

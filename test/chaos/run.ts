@@ -110,7 +110,7 @@ async function runScenarios(options: ChaosOptions): Promise<void> {
 }
 
 process.once('exit', () => {
-  killLeftovers();
+  killLeftovers().catch(crash);
   killLeftoverClusters().catch(crash);
 });
 for (const signal of ['SIGINT', 'SIGTERM'] as const) {

@@ -143,7 +143,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
   afterAll(async () => {
     await browser.close();
     server.close();
-    killLeftovers();
+    await killLeftovers();
     detour.end();
     directory.remove();
   });

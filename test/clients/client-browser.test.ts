@@ -25,7 +25,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
   afterAll(async () => {
     await browser.close();
     page.close();
-    killLeftovers();
+    await killLeftovers();
     directory.remove();
   });
 

@@ -27,7 +27,7 @@ beforeAll(async () => {
 afterEach(() => Promise.all(apps.splice(0).map((app) => app.close())));
 afterAll(async () => {
   await kv.close();
-  killLeftovers();
+  await killLeftovers();
   directory.remove();
 });
 

@@ -64,7 +64,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await browser.close();
     server.close();
     detour.end();
-    killLeftovers();
+    await killLeftovers();
     directory.remove();
   });
 

@@ -21,12 +21,7 @@ import { Cluster, killLeftoverClusters } from '../support/cluster.ts';
 import { Counter } from '../support/workloads/counter.ts';
 import { forgedFrame } from '../support/bus/forged-frame.ts';
 import { ADMIN, becomeAdmin } from '../support/bus/nats-admin.ts';
-import {
-  killLeftoverServices,
-  type ServiceApp,
-  serviceEnvironment,
-  ServiceProcess,
-} from '../support/service-process.ts';
+import { killLeftovers, type Member } from '../support/member.ts';
 import { foundApart } from '../support/stored/found-apart.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
@@ -48,7 +43,7 @@ beforeEach(() => {
   elsewhere = temporaryDirectory();
 });
 afterEach(async () => {
-  await killLeftoverServices();
+  await killLeftovers();
   elsewhere.remove();
 });
 afterAll(async () => {
@@ -63,13 +58,6 @@ const everyApp = [
   ['gateway', 'gateway-1'],
 ] as const;
 
-function launch(app: ServiceApp, name: string, env: Record<string, string>): ServiceProcess {
-  return new ServiceProcess(app, {
-    ...serviceEnvironment(cluster, directory.path, app, name),
-    ...env,
-  });
-}
-
 /** The environment for another data directory with the same secret. */
 function away(): Record<string, string> {
   return { KVSTORE_DATA_DIR: elsewhere.path };
@@ -83,7 +71,7 @@ function adminLogin(): Record<string, string> {
 
 /** Asserts that each process exits with one line that contains all `words`. */
 async function expectRefusals(
-  processes: readonly ServiceProcess[],
+  processes: readonly Member[],
   ...words: readonly string[]
 ): Promise<void> {
   for (const output of await Promise.all(processes.map((each) => each.refusal()))) {
@@ -115,7 +103,7 @@ describe('a process does not start', () => {
     const url = `nats://127.0.0.1:${(server.address() as AddressInfo).port}`;
     server.close();
     const processes = everyApp.map(([app, name]) =>
-      launch(app, name, { ...away(), KVSTORE_NATS_URL: url }),
+      cluster.launchBeside(app, name, { ...away(), KVSTORE_NATS_URL: url }),
     );
     await expectRefusals(processes, 'NATS_UNREACHABLE', url);
   });
@@ -124,19 +112,21 @@ describe('a process does not start', () => {
     const wrong = join(elsewhere.path, 'wrong');
     writeFileSync(wrong, 'not-the-password-of-anyone');
     const processes = everyApp.map(([app, name]) =>
-      launch(app, name, { ...away(), KVSTORE_NATS_PASSWORD_FILE: wrong }),
+      cluster.launchBeside(app, name, { ...away(), KVSTORE_NATS_PASSWORD_FILE: wrong }),
     );
     await expectRefusals(processes, 'NATS_REFUSED');
   });
 
   test('under a name that another process of the cluster has', async () => {
-    const processes = everyApp.map(([app, name]) => launch(app, name, away()));
+    const processes = everyApp.map(([app, name]) => cluster.launchBeside(app, name, away()));
     await expectRefusals(processes, 'NAME_IN_USE');
     await counter.advance();
   });
 
   test('in the data directory of a process that runs', async () => {
-    const processes = everyApp.slice(0, 2).map(([app, name]) => launch(app, name, {}));
+    const processes = everyApp
+      .slice(0, 2)
+      .map(([app, name]) => cluster.launchBeside(app, name, {}));
     await expectRefusals(processes, 'DATA_DIR_IN_USE');
   });
 });
@@ -146,7 +136,7 @@ describe('a process starts and takes no part', () => {
 
   beforeEach(() => cluster.kill(...replaced));
   afterEach(async () => {
-    await killLeftoverServices();
+    await killLeftovers();
     await cluster.startAgain(...replaced);
     await counter.advance();
     await cluster.untilEqual();
@@ -158,9 +148,9 @@ describe('a process starts and takes no part', () => {
     const secret = join(elsewhere.path, 'other-secret');
     writeFileSync(secret, 'f'.repeat(64));
     const env = { ...away(), ...adminLogin(), KVSTORE_CLUSTER_SECRET_FILE: secret };
-    const storage = launch('storage', 'node-3', env);
-    const gateway = launch('gateway', 'gateway-9', env);
-    const consensus = launch('consensus', 'node-3', env);
+    const storage = cluster.launchBeside('storage', 'node-3', env);
+    const gateway = cluster.launchBeside('gateway', 'gateway-9', env);
+    const consensus = cluster.launchBeside('consensus', 'node-3', env);
     await storage.untilLogged('the same cluster_secret');
     await gateway.untilLogged('the same cluster_secret');
     await consensus.untilLogged('waiting for a cluster: no answer from node-1, node-2');
@@ -175,7 +165,7 @@ describe('a process starts and takes no part', () => {
   });
 
   test('with an empty data directory under a known id: it does not vote', async () => {
-    const consensus = launch('consensus', 'node-3', away());
+    const consensus = cluster.launchBeside('consensus', 'node-3', away());
     await consensus.untilLogged('this member does not take part');
     await counter.advance();
     expect(consensus.output).toContain('remedy');
@@ -184,23 +174,26 @@ describe('a process starts and takes no part', () => {
 
   test('as a cluster of its own, by itself: no process follows it, and with the others configured it stays out', async () => {
     const sole = { ...away(), KVSTORE_INITIAL_CLUSTER: 'node-3' };
-    const refusing = launch('consensus', 'node-3', sole);
+    const refusing = cluster.launchBeside('consensus', 'node-3', sole);
     await refusing.untilLogged('another disk had this name');
     await refusing.kill();
     // The process founds a cluster only if it can reach no other node.
     const apart = await NatsServer.start();
-    const founding = launch('consensus', 'node-3', { ...sole, KVSTORE_NATS_URL: apart.url });
+    const founding = cluster.launchBeside('consensus', 'node-3', {
+      ...sole,
+      KVSTORE_NATS_URL: apart.url,
+    });
     await founding.untilLogged('consensus serves').finally(() => apart.end());
     await founding.kill();
-    const alone = launch('consensus', 'node-3', sole);
+    const alone = cluster.launchBeside('consensus', 'node-3', sole);
     await alone.untilLogged('consensus serves');
     await eventually('its announcements are refused', async () => {
       const refused = await Promise.all(['gateway-1', 'storage-1'].map(refusedFrames));
       return refused.every((counts) => (counts['foreign'] ?? 0) > 0);
     });
     await counter.advance(20);
-    await killLeftoverServices();
-    const among = launch('consensus', 'node-3', away());
+    await killLeftovers();
+    const among = cluster.launchBeside('consensus', 'node-3', away());
     await among.untilLogged('belongs to a cluster that node-3 founded');
     expect(among.output).toContain('this member does not take part');
     await counter.advance();
@@ -213,8 +206,8 @@ describe('a process starts and takes no part', () => {
     cpSync(from, to, { recursive: true, filter: (path) => !path.endsWith('/lock') });
     foundApart(join(to, 'consensus/identity.json'));
     foundApart(join(to, 'storage/identity.json'));
-    const consensus = launch('consensus', 'node-3', away());
-    const storage = launch('storage', 'node-3', away());
+    const consensus = cluster.launchBeside('consensus', 'node-3', away());
+    const storage = cluster.launchBeside('storage', 'node-3', away());
     await consensus.untilLogged('is a member of another cluster with the same name');
     await storage.untilLogged('the data of node-3 belongs to a different cluster');
     await counter.advance();

@@ -26,8 +26,8 @@ const servers: { close(): void }[] = [];
 let proxy: Awaited<ReturnType<typeof startForwardProxy>>;
 
 beforeEach(async () => void servers.push((proxy = await startForwardProxy(`kvstore:${PASSWORD}`))));
-afterEach(() => {
-  killLeftovers();
+afterEach(async () => {
+  await killLeftovers();
   for (const server of servers.splice(0)) server.close();
 });
 

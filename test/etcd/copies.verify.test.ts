@@ -8,7 +8,7 @@ import { Member } from '../support/member.ts';
 import { startRegions } from '../support/clusters/regions.ts';
 import { webhookReceiver } from '../support/peers/sink-receiver.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-import { Program } from './programs/programs.ts';
+import { startProgram } from './programs/programs.ts';
 
 interface Answer {
   readonly header: { readonly revision: string };
@@ -30,7 +30,7 @@ function folder(name: string): string {
 
 function kvstore(node: Member | undefined, line: string, input?: string): Promise<string> {
   const words = [...line.split(' '), ...(node ? ['--endpoints', node.rest] : [])];
-  return new Program(directory.path, [process.execPath, CLI_MAIN, ...words]).result(input);
+  return startProgram(directory.path, [process.execPath, CLI_MAIN, ...words]).result(input);
 }
 
 async function call({ etcd }: Member, route: string, request: object): Promise<Answer> {

@@ -5,7 +5,7 @@
  */
 import { encodeUtf8, xxh32 } from '@kvstore/std';
 import { amount } from '@kvstore/testing';
-import type { CappedNode } from './capped-store.ts';
+import type { Member } from '../support/member.ts';
 import { type Answer, base64, type Clients, etcdRange } from './clients.ts';
 import { PREFIX, times } from './contents.ts';
 import type { Fields } from './rest-request.ts';
@@ -24,7 +24,7 @@ const ALL = etcdRange(PREFIX);
 const keyOf = (n: number) => `${PREFIX}${n % FOLDERS}/${xxh32(encodeUtf8(String(n)), 0)}-${n}`;
 
 const stage = new Stage();
-let node: CappedNode;
+let node: Member;
 let clients: Clients;
 
 beforeAll(async () => {
@@ -33,14 +33,14 @@ beforeAll(async () => {
   const trial = stage.trial(node);
   await addIndexes(trial, 1);
   await putInBatches(trial, KEYS, (n) => ({ key: keyOf(n), json: DOCUMENT }));
-  await node.stop();
-  await node.start();
+  expect(await node.stop()).toBe(0);
+  await node.restart();
   ({ clients } = stage.trial(node));
 }, TEST_MS);
 afterAll(() => stage.clear());
 
 async function blocksOpened(): Promise<number> {
-  const text = await (await fetch(node.addresses.metrics)).text();
+  const text = await (await fetch(node.metrics)).text();
   const counts = [
     ...text.matchAll(/^kvstore_storage_cache_lookups_total\{.*"blocks".*\} (\S+)$/gm),
   ];

@@ -47,9 +47,9 @@ async function startPair() {
     }),
     stage.node(LIMIT_MIB, { dataDir: join(stage.folder(), 'standby'), env: envOf(toPrimary) }),
   ]);
-  toPrimary.redirect(Number(new URL(primary.addresses.rest).port));
-  toStandby.redirect(Number(new URL(standby.addresses.rest).port));
-  const mirror = new Clients(standby.addresses);
+  toPrimary.redirect(Number(new URL(primary.rest).port));
+  toStandby.redirect(Number(new URL(standby.rest).port));
+  const mirror = new Clients(standby);
   stage.defer(() => mirror.close());
   await mirror.require('MirrorFollow', {});
   return { trial: stage.trial(primary, standby), mirror };

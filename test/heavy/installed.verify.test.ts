@@ -4,11 +4,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Limits } from '@kvstore/contract';
-import type { Layout } from '../support/cluster.ts';
 import { root } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
-import { CappedCluster } from './capped-cluster.ts';
-import { type CappedStore, cgroupOf } from './capped-store.ts';
+import type { CappedStore } from './capped-store.ts';
 import { times } from './contents.ts';
 import { KNOWN_CASES } from './known-cases.ts';
 import { Stage } from './stage.ts';
@@ -36,18 +34,11 @@ function startNode(limitMib: number): Promise<CappedStore> {
   return stage.node(limitMib, { program: [KVSTORE, 'start'] });
 }
 
-async function startCluster(layout: Layout): Promise<CappedStore> {
-  const cluster = new CappedCluster(512, { dataDir: stage.folder(), layout, main: SUPERVISOR });
-  stage.defer(() => cluster.close());
-  await cluster.untilReady();
-  return cluster;
-}
-
 describe.each([
   ['one node in 512 MiB', () => startNode(512), Limits.valueBytesMax],
   ['one node in 256 MiB', () => startNode(256), Limits.inlineBytesMax],
-  ['the layout nodes', () => startCluster('nodes'), Limits.valueBytesMax],
-  ['the layout services', () => startCluster('services'), Limits.valueBytesMax],
+  ['the layout nodes', () => stage.cluster(512, 'nodes', SUPERVISOR), Limits.valueBytesMax],
+  ['the layout services', () => stage.cluster(512, 'services', SUPERVISOR), Limits.valueBytesMax],
 ])('%s', (_store, start, valueBytesMax) => {
   test.each(Object.entries(KNOWN_CASES))(
     'survives %s',
@@ -142,8 +133,6 @@ test.each([
 function cappedDryRun(words: readonly string[], content: string) {
   const file = join(stage.folder(), 'input');
   writeFileSync(file, content);
-  const group = cgroupOf(256);
-  stage.defer(() => group.remove());
-  const [shell, ...launch] = group.launcher;
+  const [shell, ...launch] = stage.cgroup(256).launcher;
   return run(shell, [...launch, KVSTORE, ...words, file, '--dry-run'], { maxBuffer: Infinity });
 }

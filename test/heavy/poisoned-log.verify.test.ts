@@ -48,7 +48,7 @@ test.each(releasesWith('poisoned'))(
         const isDurable = () => node.output.includes('is applied and on disk now');
         await eventually('the entry is on disk', isDurable, DEATH_MS);
       }
-      await node.stop();
+      expect(await node.stop()).toBe(0);
     }
   },
   900_000,

@@ -4,8 +4,8 @@
  */
 import type { IncomingMessage } from 'node:http';
 import { amount } from '@kvstore/testing';
+import type { Member } from '../support/member.ts';
 import { codesOf } from './bursts.ts';
-import type { CappedNode } from './capped-store.ts';
 import { PREFIX, times } from './contents.ts';
 import { openHttp } from './http-request.ts';
 import { addIndexes, putInBatches } from './workload.ts';
@@ -22,7 +22,7 @@ const keyOf = (room: number, message: number) =>
   `${PREFIX}${room}/${String(message).padStart(2, '0')}`;
 
 /** Stores tiny messages, which an index finds by their room. */
-async function fill(node: CappedNode, rooms: number, messagesPerRoom: number): Promise<Trial> {
+async function fill(node: Member, rooms: number, messagesPerRoom: number): Promise<Trial> {
   const trial = stage.trial(node);
   await addIndexes(trial, 1);
   await putInBatches(trial, rooms * messagesPerRoom, (n) => ({
@@ -109,8 +109,8 @@ test(
     const node = await stage.node(256);
     await fill(node, ROOMS, 26);
     // Otherwise the windows could reuse memory that the writes have freed.
-    await node.stop();
-    await node.start();
+    expect(await node.stop()).toBe(0);
+    await node.restart();
     const trial = stage.trial(node);
     /** The windows begin at the message `first`, because the earlier ones are removed. */
     const open = (fromRoom: number, first: number) =>

@@ -1,7 +1,6 @@
 /** A batch of refused puts that took all members of 0.4.0 down. `visited-rows` bounds its work. */
 import { join } from 'node:path';
 import { root } from '../support/member.ts';
-import { CappedCluster } from './capped-cluster.ts';
 import { PREFIX, times } from './contents.ts';
 import { Stage } from './stage.ts';
 
@@ -12,14 +11,7 @@ const stage = new Stage();
 afterEach(() => stage.clear());
 
 test('three capped nodes refuse 260 puts of values with 2,200 former holders, and serve another client', async () => {
-  const cluster = new CappedCluster(512, {
-    dataDir: stage.folder(),
-    layout: 'nodes',
-    main: SUPERVISOR,
-  });
-  stage.defer(() => cluster.close());
-  await cluster.untilReady();
-  const trial = stage.trial(cluster);
+  const trial = stage.trial(await stage.cluster(512, 'nodes', SUPERVISOR));
   const put = (name: string, value: string) =>
     trial.clients.require('Put', { key: PREFIX + name, value });
   await trial.clients.require('IndexAdd', {

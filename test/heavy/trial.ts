@@ -37,7 +37,7 @@ export class Trial {
   constructor(store: CappedStore, ...others: readonly CappedStore[]) {
     this.#store = store;
     this.#all = [store, ...others];
-    this.clients = new Clients(store.addresses);
+    this.clients = new Clients(store);
     report(`# ${expect.getState().currentTestName}`);
   }
 
@@ -88,8 +88,8 @@ export class Trial {
   async killAndRestart(): Promise<void> {
     const before = await this.keys();
     this.clients.close();
-    await this.#store.killAndRestart();
-    this.clients = new Clients(this.#store.addresses);
+    await this.#store.restart();
+    this.clients = new Clients(this.#store);
     await this.step('read after a kill', async () => expect(await this.keys()).toEqual(before));
   }
 

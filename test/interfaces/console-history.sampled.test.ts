@@ -60,7 +60,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
   afterAll(async () => {
     await browser.close();
     await kv.close();
-    killLeftovers();
+    await killLeftovers();
     directory.remove();
   });
 

@@ -15,7 +15,7 @@ import { temporaryDirectory } from '../support/temporary-directory.ts';
 
     afterAll(async () => {
       await browser?.close();
-      killLeftovers();
+      await killLeftovers();
       await TcpProxy.closeAll();
       directory.remove();
     });

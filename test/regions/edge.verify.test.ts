@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, TcpProxy } from '@kvstore/testing';
 import { MemoryCgroup } from '../support/host/memory-cgroup.ts';
-import { killLeftovers, Member, root } from '../support/member.ts';
+import { killLeftovers, Member } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const MIB = 1024 * 1024;
@@ -46,7 +46,7 @@ beforeAll(async () => {
 });
 afterEach(() => proxy.heal());
 afterAll(async () => {
-  killLeftovers();
+  await killLeftovers();
   await Promise.all([TcpProxy.closeAll(), group?.remove()]);
   directory.remove();
 });
@@ -102,15 +102,10 @@ test('an edge serves reads and watches while it is cut off, also after a restart
       for (let n = 0; n < 120; n++) await put(`big/${part}${n}`, values[n % 40 === 39 ? 0 : 1]);
     };
     await fill('a');
-    const program = [
-      ...(group as MemoryCgroup).launcher,
-      process.execPath,
-      join(root, 'dist/standalone/main.js'),
-    ] as const;
     const edge = await Member.start({
       dataDir: folder('small'),
       args: protectedEdge('big/'),
-      program,
+      cgroup: group,
     });
     await eventually('the edge is ready', () => isReady(edge), 90_000);
     await fill('b');

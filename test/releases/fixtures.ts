@@ -174,11 +174,6 @@ export function releasedMain(app = 'standalone'): string {
   return join(releasedPackage(), `dist/${app}/main.js`);
 }
 
-/** The `kvstore start` of the newest release, as the `program` of a `Member`. */
-export function releasedNode(): readonly [string, string] {
-  return [process.execPath, releasedMain()];
-}
-
 /** The `kvstore/client` of the newest release. */
 export function releasedClient(): ClientLibrary {
   return loadClient(releasedPackage());

@@ -14,7 +14,7 @@ import { createClient } from 'graphql-ws';
 import { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { writeEveryDefinition } from './records/every-definition.ts';
-import { fixturePath, releasedNode, RELEASES_WITH_DEFINITIONS } from './fixtures.ts';
+import { fixturePath, releasedPackage, RELEASES_WITH_DEFINITIONS } from './fixtures.ts';
 
 const directory = directoryForEachTest();
 
@@ -107,7 +107,7 @@ test.each(RELEASES_WITH_DEFINITIONS)(
     const schema = buildSchema(readFileSync(fixturePath(release, 'schema.graphql'), 'utf8'));
     const released = await Member.start({
       dataDir: mkdtempSync(join(directory.path, 'released')),
-      program: releasedNode(),
+      build: releasedPackage(),
     });
     const present = await Member.start({
       dataDir: mkdtempSync(join(directory.path, 'present')),

@@ -63,7 +63,7 @@ try {
     write('promoted', (dataDir) => recordPromotedStore({ dataDir, program })),
   ]);
 } finally {
-  killLeftovers();
+  await killLeftovers();
   await killLeftoverClusters();
 }
 const schema = join(checkout, 'apps/gateway/src/graphql/schema.ts');

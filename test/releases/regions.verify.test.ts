@@ -4,12 +4,12 @@ import { runCli } from '../support/command-line.ts';
 import { type ProcessRegion, startRegions } from '../support/clusters/regions.ts';
 import { webhookReceiver } from '../support/peers/sink-receiver.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-import { releasedNode } from './fixtures.ts';
+import { releasedPackage } from './fixtures.ts';
 
 const directory = directoryForEachTest();
 
 function startMixed(env = {}) {
-  const node = { program: releasedNode() };
+  const node = { build: releasedPackage() };
   return startRegions(directory.path, [{ node, env }, { env }]);
 }
 

@@ -8,7 +8,7 @@ import { KvClient } from '@kvstore/client';
 import { needs } from '@kvstore/testing';
 import { kvstore } from '../support/command-line.ts';
 import { MemoryCgroup } from '../support/host/memory-cgroup.ts';
-import { Member, root } from '../support/member.ts';
+import { Member, type MemberOptions } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const LIMIT_MIB = 256;
@@ -17,14 +17,13 @@ const APPLIED_KEYS = 4_000;
 const BATCH_KEYS = 1_000;
 const SAMPLE_MS = 20;
 const CASE_MS_MAX = 600_000;
-const NODE = [process.execPath, join(root, 'dist/standalone/main.js')] as const;
 
 test(
   'a verification, a restore and an apply pass in a cgroup',
   async () => {
     const group = MemoryCgroup.create(LIMIT_MIB * 1024 ** 2);
     needs(group !== undefined, 'Linux, root and a memory cgroup');
-    const peaks = await peaksOfBulkWork([...group.launcher, ...NODE]).finally(() => group.remove());
+    const peaks = await peaksOfBulkWork({ cgroup: group }).finally(() => group.remove());
     expect(peaks.filter(({ mib }) => mib >= LIMIT_MIB)).toEqual([]);
   },
   CASE_MS_MAX,
@@ -34,20 +33,20 @@ test(
   'a verification, a restore and an apply stay below memory_limit without a cgroup',
   async () => {
     needs(process.platform === 'linux', 'Linux');
-    const peaks = await peaksOfBulkWork([...NODE, '--memory-limit', `${LIMIT_MIB}MB`]);
+    const peaks = await peaksOfBulkWork({ args: ['--memory-limit', `${LIMIT_MIB}MB`] });
     expect(peaks.filter(({ mib }) => mib >= LIMIT_MIB)).toEqual([]);
   },
   CASE_MS_MAX,
 );
 
 /** Returns the most anonymous memory that the node had during each step. */
-async function peaksOfBulkWork(program: readonly [string, ...string[]]) {
+async function peaksOfBulkWork(limit: Pick<MemberOptions, 'cgroup' | 'args'>) {
   await using cleanUps = new AsyncDisposableStack();
   const directory = cleanUps.adopt(temporaryDirectory(), (each) => each.remove());
   const [backups, config] = [join(directory.path, 'backups'), join(directory.path, 'config')];
   for (const folder of [backups, config]) mkdirSync(folder);
   const env = { KVSTORE_BACKUP_FOLDER: backups };
-  const node = await Member.start({ dataDir: directory.path, env, program });
+  const node = await Member.start({ dataDir: directory.path, env, ...limit });
   cleanUps.defer(() => node.kill());
   const kv = new KvClient(node.rest, { timeout: '60s' });
 

@@ -3,12 +3,10 @@
  * acknowledged. A process that needs more than the limit is killed by the kernel, which fails the
  * test.
  */
-import { join } from 'node:path';
 import { MemoryCgroup } from '../support/host/memory-cgroup.ts';
-import { killLeftovers, Member, root } from '../support/member.ts';
+import { killLeftovers, Member } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
-const MAIN = join(root, 'dist/standalone/main.js');
 const LIMIT_BYTES = 256 * 1024 * 1024;
 const VALUE_BYTES = 300_000;
 const VALUES = 3_334;
@@ -18,7 +16,7 @@ const group = MemoryCgroup.create(LIMIT_BYTES);
 const directory = temporaryDirectory();
 
 afterAll(async () => {
-  killLeftovers();
+  await killLeftovers();
   await group?.remove();
   directory.remove();
 });
@@ -55,12 +53,10 @@ const where = group === undefined ? 'SKIPPED, it needs Linux, root and a memory 
 (group === undefined ? test.skip : test)(
   `${where}1 GB of values of 300 KB and three starts fit 256 MiB, and nothing is lost`,
   async () => {
-    const program = [...group!.launcher, process.execPath, MAIN] as const;
-    let node = await Member.start({ dataDir: directory.path, program });
+    const node = await Member.start({ dataDir: directory.path, cgroup: group });
     await each(VALUES, (i) => put(node, i));
     for (let start = 0; start < 3; start++) {
-      await node.kill();
-      node = await Member.start({ dataDir: directory.path, program });
+      await node.restart();
     }
     await each(VALUES, async (i) => {
       expect((await get(node, i)).equals(valueOf(i))).toBe(true);

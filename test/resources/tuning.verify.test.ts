@@ -2,11 +2,10 @@
  * A real node with `tuning: auto` in 256 MiB, under a load that writes, reads and writes again. Where a memory cgroup can be
  * made, the kernel kills a node that needs more.
  */
-import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { MemoryCgroup } from '../support/host/memory-cgroup.ts';
-import { killLeftovers, Member, root } from '../support/member.ts';
+import { killLeftovers, Member } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const MIB = 1024 ** 2;
@@ -21,7 +20,7 @@ const group = MemoryCgroup.create(LIMIT_BYTES);
 const directory = temporaryDirectory();
 
 afterAll(async () => {
-  killLeftovers();
+  await killLeftovers();
   await group?.remove();
   directory.remove();
 });
@@ -43,10 +42,9 @@ const limited = group === undefined ? ' (NOT enforced: that needs root and memor
 test(
   `memory moves to the cache and back, within the pool and 256 MiB${limited}`,
   async () => {
-    const main = [process.execPath, join(root, 'dist/standalone/main.js')] as const;
     const node = await Member.start({
       dataDir: directory.path,
-      program: group === undefined ? main : [...group.launcher, ...main],
+      cgroup: group,
       env: { KVSTORE_TUNING: 'auto', KVSTORE_MEMORY_LIMIT: '256MB' },
     });
     const kv = new KvClient(node.rest, { timeout: '60s' });

@@ -6,7 +6,7 @@ import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { kvstore } from '../support/command-line.ts';
-import { killLeftovers, Member, root } from '../support/member.ts';
+import { killLeftovers, Member } from '../support/member.ts';
 import { exhaustInodes, fillDisk, mountTmpfs } from '../support/host/tmpfs.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
@@ -65,10 +65,9 @@ test('a disk that fills up refuses writes with 503 or 507, serves reads, loses n
     expect(await node.stop()).toBe(0);
     expect(node.output.match(/takes no more data/g)).toHaveLength(1);
     const log = join(data, 'node.log');
-    const main = join(root, 'dist/standalone/main.js');
     const restarted = await Member.start({
       dataDir: directory.path,
-      program: ['sh', '-c', 'exec "$0" "$1" 2>"$2"', process.execPath, main, log],
+      launcher: ['sh', '-c', 'exec "$@" 2>"$0"', log],
     });
     await complete(restarted);
     expect(await checks(restarted)).toMatchObject(full);
@@ -94,7 +93,7 @@ test('a disk that fills up refuses writes with 503 or 507, serves reads, loses n
     expect(await (await fetch(again.url('after'))).text()).toBe('x');
     await again.kill();
   } finally {
-    killLeftovers();
+    await killLeftovers();
     unmount();
     directory.remove();
   }
@@ -128,7 +127,7 @@ test('a storage that runs out of space before the log does keeps serving reads, 
     await eventually('writes resume', async () => (await put('after')).ok);
     await node.kill();
   } finally {
-    killLeftovers();
+    await killLeftovers();
     unmount();
     directory.remove();
   }

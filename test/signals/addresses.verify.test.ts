@@ -1,8 +1,9 @@
 /** The addresses that the installed package prints, and those that clients know, lead to the store. */
 import { join } from 'node:path';
-import { type Program, stopPrograms } from '../etcd/programs/programs.ts';
+import { stopPrograms } from '../etcd/programs/programs.ts';
 import { installedPackage, runInstalled } from '../support/installed-package.ts';
 import { PrivateNetwork, type Shell } from '../support/host/private-network.ts';
+import type { Program } from '../support/program.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const TEST_MS = 300_000;

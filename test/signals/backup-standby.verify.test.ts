@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { needs, needsRootOnLinux } from '@kvstore/testing';
-import { releasedNode } from '../releases/fixtures.ts';
+import { releasedPackage } from '../releases/fixtures.ts';
 import { installedPackage, startInstalled } from '../support/installed-package.ts';
 import type { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
@@ -38,7 +38,7 @@ test.each(['this version', 'the newest release'])(
     const isReleased = version === 'the newest release';
     const options = { dataDir: path('node-1'), env: env() };
     const first = await startInstalled(
-      isReleased ? { ...options, program: releasedNode() } : options,
+      isReleased ? { ...options, build: releasedPackage() } : options,
     );
     await succeed(first, 'backup now');
     const second = await joinWithoutMount('node-2', first);

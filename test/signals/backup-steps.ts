@@ -1,8 +1,8 @@
 /** Steps that the suites about backups share. All use the installed package. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { CommandResult } from '../support/cluster.ts';
 import { runInstalled } from '../support/installed-package.ts';
 import type { Member } from '../support/member.ts';
+import type { CommandResult } from '../support/program.ts';
 
 export type Period = Readonly<Record<'state' | 'from' | 'to', string>>;
 

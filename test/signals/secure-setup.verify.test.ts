@@ -5,10 +5,11 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { eventually, needsRootOnLinux } from '@kvstore/testing';
-import { type Program, stopPrograms } from '../etcd/programs/programs.ts';
+import { stopPrograms } from '../etcd/programs/programs.ts';
 import { installedPackage } from '../support/installed-package.ts';
 import { OFFLINE_AWS } from '../support/offline-aws.ts';
 import { PrivateNetwork, type Shell } from '../support/host/private-network.ts';
+import type { Program } from '../support/program.ts';
 import { codeOf } from '../support/quick-start.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 

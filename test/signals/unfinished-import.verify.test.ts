@@ -1,6 +1,6 @@
 /** An import from a real etcd into the installed package is killed, and then finished. */
 import { Side, stopSides } from '../etcd/migration/sides.ts';
-import { ETCD, Program, testWith } from '../etcd/programs/programs.ts';
+import { ETCD, startProgram, testWith } from '../etcd/programs/programs.ts';
 import { installedPackage, runInstalled, startInstalled } from '../support/installed-package.ts';
 import type { Member } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
@@ -31,12 +31,12 @@ testWith(ETCD)(
     expect(await warnings()).toEqual([false, false]);
 
     const words = [kvstore, 'import', '--from-etcd', etcd.url, '--endpoints', node.etcd];
-    const following = new Program(directory.path, [...words, '--follow']);
+    const following = startProgram(directory.path, [...words, '--follow']);
     await following.untilPrinted('press Enter');
     await following.stop('SIGKILL');
     expect(await warnings()).toEqual([true, true]);
 
-    await new Program(directory.path, words).result();
+    await startProgram(directory.path, words).result();
     expect(await warnings()).toEqual([false, false]);
   },
 );

@@ -21,7 +21,7 @@ const shared = new SharedSite();
 const directory = temporaryDirectory();
 
 afterEach(async () => {
-  killLeftovers();
+  await killLeftovers();
   await shared.stop();
 });
 afterAll(() => directory.remove());

@@ -3,17 +3,22 @@
  * the test's data directory. Processes are named as in `cluster.json`, killed with real signals by
  * their pid, and started again by the command line, as a user would.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, IS_CI, needsNatsServer } from '@kvstore/testing';
-import { root } from './member.ts';
+import { type App, Member, root } from './member.ts';
 import { threadVariables, withThreadStarts } from './gateway-threads.ts';
+import type { MemoryCgroup } from './host/memory-cgroup.ts';
 import { OFFLINE_AWS } from './offline-aws.ts';
+import { type CommandResult, Program } from './program.ts';
 
 const MAIN = join(root, 'apps/supervisor/src/main.ts');
-const NODE_FLAGS = ['--conditions=kvstore-source', '--disable-warning=ExperimentalWarning'];
+const NODE = [
+  process.execPath,
+  '--conditions=kvstore-source',
+  '--disable-warning=ExperimentalWarning',
+];
+const JOIN_CGROUP = new URL('./host/join-cgroup.ts', import.meta.url).href;
 
 /** The flags of a cluster with several gateways, for tests that run in both layouts. */
 export const LAYOUTS = {
@@ -84,30 +89,23 @@ export interface StatusAnswer {
 
 export interface ClusterOptions {
   readonly dataDir: string;
+  /** Adds the flags of `LAYOUTS`. */
+  readonly layout?: Layout;
   readonly args?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** A script to run instead of `npm run cluster`. */
+  /** The supervisor's script of another build, which starts the apps of that build. */
   readonly main?: string | undefined;
   /** A program, with its arguments, that replaces itself by the supervisor. */
   readonly launcher?: readonly string[];
+  /** The cgroups that services join as they start, by process name. */
+  readonly cgroups?: ReadonlyMap<string, MemoryCgroup>;
 }
 
-export interface CommandResult {
-  readonly code: number | null;
-  readonly output: string;
-}
+const running = new Set<Program>();
 
-const running = new Set<ChildProcess>();
-
-/** Kills the clusters that a failed test left running: call it in `afterEach`. */
+/** Stops the clusters that a test has left running. */
 export async function killLeftoverClusters(): Promise<void> {
-  await Promise.all(
-    [...running].map(async (child) => {
-      const exit = once(child, 'exit');
-      child.kill('SIGTERM');
-      await exit;
-    }),
-  );
+  await Promise.all([...running].map((supervisor) => supervisor.stop()));
 }
 
 function usesNats(args: readonly string[]): boolean {
@@ -115,17 +113,23 @@ function usesNats(args: readonly string[]): boolean {
   return value('--layout') !== 'nodes' || Number(value('--nats')) > 0;
 }
 
+function cgroupVariables(cgroups: ReadonlyMap<string, MemoryCgroup>): Record<string, string> {
+  const launchers = [...cgroups].map(([name, { launcher }]) => [name, launcher] as const);
+  return {
+    NODE_OPTIONS: `--import=${JOIN_CGROUP}`,
+    CGROUP_LAUNCHERS: JSON.stringify(Object.fromEntries(launchers)),
+  };
+}
+
 export class Cluster {
-  readonly #child: ChildProcess;
+  readonly #supervisor: Program;
   readonly dataDir: string;
   /** The headers of `status`. Set them if the store asks for credentials. */
   statusHeaders: Readonly<Record<string, string>> = {};
-  readonly #output: { text: string };
 
-  private constructor(child: ChildProcess, dataDir: string, output: { text: string }) {
-    this.#child = child;
+  private constructor(supervisor: Program, dataDir: string) {
+    this.#supervisor = supervisor;
     this.dataDir = dataDir;
-    this.#output = output;
   }
 
   /** Resolves when every gateway is ready and every storage keeps up. */
@@ -136,49 +140,36 @@ export class Cluster {
   }
 
   /** Returns at once. Use `untilReady` to wait until the cluster serves. */
-  static launch({
-    dataDir,
-    args = [],
-    env = {},
-    main = MAIN,
-    launcher = [],
-  }: ClusterOptions): Cluster {
+  static launch(options: ClusterOptions): Cluster {
+    const { dataDir, layout, env, main = MAIN, launcher = [], cgroups } = options;
+    const args = [...(layout ? LAYOUTS[layout] : []), ...(options.args ?? [])];
     if (usesNats(args)) needsNatsServer();
     const ports = ['--http-port', '--grpc-port', '--metrics-port', '--nats-port'];
     const flags = ports.filter((flag) => !args.includes(flag)).flatMap((flag) => [flag, '0']);
-    const [program, ...words] = [...launcher, process.execPath];
-    const child = spawn(
-      program,
-      [...words, ...NODE_FLAGS, main, '--data-dir', dataDir, ...flags, ...args],
-      {
-        cwd: root,
-        env: {
-          PATH: process.env['PATH'],
-          ...OFFLINE_AWS,
-          ...threadVariables(),
-          KVSTORE_NATS_BIN: process.env['KVSTORE_NATS_BIN'],
-          ...env,
-        },
-        stdio: ['ignore', 'pipe', 'pipe'],
+    const command = [...launcher, ...NODE, main, '--data-dir', dataDir, ...flags, ...args];
+    const supervisor = new Program(command, {
+      cwd: root,
+      env: {
+        PATH: process.env['PATH'],
+        ...OFFLINE_AWS,
+        ...threadVariables(),
+        ...(cgroups && cgroupVariables(cgroups)),
+        KVSTORE_NATS_BIN: process.env['KVSTORE_NATS_BIN'],
+        ...env,
       },
-    );
-    running.add(child);
-    child.once('exit', () => running.delete(child));
-    const output = { text: '' };
-    for (const stream of [child.stdout, child.stderr]) {
-      stream.on('data', (chunk: Buffer) => {
-        output.text += chunk.toString();
-      });
-    }
-    return new Cluster(child, dataDir, output);
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
+    running.add(supervisor);
+    supervisor.child.once('exit', () => running.delete(supervisor));
+    return new Cluster(supervisor, dataDir);
   }
 
   get output(): string {
-    return this.#output.text;
+    return this.#supervisor.output;
   }
 
   get pid(): number {
-    return this.#child.pid as number;
+    return this.#supervisor.pid;
   }
 
   /** The current content of `cluster.json`. Throws if the file does not exist yet. */
@@ -231,10 +222,11 @@ export class Cluster {
 
   async untilReady(timeoutMs = withThreadStarts(60_000)): Promise<void> {
     await eventually(
-      `the cluster is ready:\n${this.output}`,
+      () => `the cluster is ready:\n${this.output}`,
       async () => {
-        if (this.#child.exitCode !== null) {
-          throw new Error(`the supervisor exited with ${this.#child.exitCode}: ${this.output}`);
+        const { isRunning, exited } = this.#supervisor;
+        if (!isRunning) {
+          throw new Error(`the supervisor exited with ${await exited}: ${this.output}`);
         }
         return this.#isReady();
       },
@@ -312,6 +304,20 @@ export class Cluster {
     );
   }
 
+  /** Starts a process that the supervisor does not know, with the environment of the member `name` and the changes `env`. */
+  launchBeside(app: App, name: string, env: Readonly<Record<string, string>>): Member {
+    const { dataDir } = this;
+    const own = {
+      KVSTORE_DATA_DIR: dataDir,
+      KVSTORE_CLUSTER_SECRET_FILE: join(dataDir, 'cluster-secret'),
+      KVSTORE_NATS_URL: this.file.nats.map(({ url }) => url).join(','),
+      KVSTORE_NATS_USER: `${app}-${name}`,
+      KVSTORE_NATS_PASSWORD_FILE: join(dataDir, 'cluster/passwords', `${app}-${name}`),
+      [app === 'gateway' ? 'KVSTORE_GATEWAY_NAME' : 'KVSTORE_NODE_ID']: name,
+    };
+    return Member.launch({ dataDir, app, env: { ...own, ...env } });
+  }
+
   command(...words: readonly string[]): Promise<CommandResult> {
     return Cluster.commandOn(this.dataDir, ...words);
   }
@@ -332,20 +338,12 @@ export class Cluster {
     return Cluster.#run(dataDir, words);
   }
 
-  static async #run(dataDir: string, words: readonly string[], env = {}): Promise<CommandResult> {
-    const child = spawn(process.execPath, [...NODE_FLAGS, MAIN, ...words, '--data-dir', dataDir], {
+  static #run(dataDir: string, words: readonly string[], env = {}): Promise<CommandResult> {
+    return new Program([...NODE, MAIN, ...words, '--data-dir', dataDir], {
       cwd: root,
       env: { ...process.env, ...env },
       stdio: ['ignore', 'pipe', 'pipe'],
-    });
-    let output = '';
-    for (const stream of [child.stdout, child.stderr]) {
-      stream.on('data', (chunk: Buffer) => {
-        output += chunk.toString();
-      });
-    }
-    const [code] = (await once(child, 'close')) as [number | null];
-    return { code, output };
+    }).ended;
   }
 
   /** Waits until every storage has applied all entries and has the same chain. */
@@ -432,11 +430,7 @@ export class Cluster {
   }
 
   /** Stops the cluster gracefully, and returns the supervisor's exit code. */
-  async stop(): Promise<number | null> {
-    if (this.#child.exitCode !== null) return this.#child.exitCode;
-    const exit = once(this.#child, 'exit');
-    this.#child.kill('SIGTERM');
-    const [code] = (await exit) as [number | null];
-    return code;
+  stop(): Promise<number | null> {
+    return this.#supervisor.stop();
   }
 }

@@ -6,9 +6,9 @@ import { mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { CommandResult } from './cluster.ts';
 import { type MemberOptions, Member, root } from './member.ts';
 import { OFFLINE_AWS } from './offline-aws.ts';
+import type { CommandResult } from './program.ts';
 
 export interface InstalledPackage {
   /** The program `kvstore`. */

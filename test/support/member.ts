@@ -1,88 +1,105 @@
 /**
- * A real node as a real process: started from the built files, killed with real signals. Ports are
- * ephemeral and read from what the process prints.
+ * One process of the product: started from built files, and killed with real signals. By default it is the node of
+ * `npm start`, on ephemeral ports that are read from what it prints. `Cluster` starts several under a supervisor.
  */
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { threadVariables } from './gateway-threads.ts';
+import type { MemoryCgroup } from './host/memory-cgroup.ts';
 import { OFFLINE_AWS } from './offline-aws.ts';
+import { type CommandResult, Program } from './program.ts';
 
 export const root = join(import.meta.dirname, '..', '..');
-const MAIN = join(root, 'dist/standalone/main.js');
 /** A log line that is caused only by a busy machine. */
 const STALLED = /^.*"msg":"this process was stalled.*\n/gm;
 const SLOW_START_MS = 55_000;
 
-const running = new Set<ChildProcess>();
-
-/** Kills the nodes that a failed test left running: call it in `afterEach`. */
-export function killLeftovers(): void {
-  for (const child of running) child.kill('SIGKILL');
-}
+export type App = 'standalone' | 'node' | 'consensus' | 'storage' | 'gateway' | 'backup';
 
 export interface MemberOptions {
-  /** The node's working directory. It is created if it is missing. */
+  /** The working directory, which has the data in `data`. It is created if it is missing. */
   readonly dataDir: string;
+  readonly app?: App;
+  /** The folder that contains `dist`. Default: this checkout. */
+  readonly build?: string | undefined;
+  /** A command to run instead of the app of a build. */
+  readonly program?: readonly [string, ...string[]];
+  /** A program, with its arguments, that replaces itself by the member. */
+  readonly launcher?: readonly string[];
+  readonly cgroup?: MemoryCgroup | undefined;
+  /** Ports that outlast a restart. Take them from `freePort`. */
+  readonly ports?: { readonly http?: number; readonly grpc?: number; readonly metrics?: number };
   readonly env?: Readonly<Record<string, string>>;
   readonly args?: readonly string[];
-  /** A command to run instead of the built files. */
-  readonly program?: readonly [string, ...string[]];
+}
+
+const running = new Set<Program>();
+
+/** Kills the members that a test has left running. */
+export async function killLeftovers(): Promise<void> {
+  await Promise.all([...running].map((program) => program.kill()));
 }
 
 export class Member {
-  readonly #child: ChildProcess;
-  readonly #output: { text: string };
-  readonly rest: string;
-  readonly grpc: string;
-  readonly metrics: string;
+  /** Describes each process that has ended by itself, with the end of its output. */
+  readonly deaths: string[] = [];
+  readonly #options: MemberOptions;
+  #program: Program;
+  /** What the last process that served had printed by then. */
+  #banner = '';
 
-  private constructor(child: ChildProcess, output: { text: string }) {
-    this.#child = child;
-    this.#output = output;
-    this.rest = address(output.text, /REST\s+(https?:\/\/\S+)/);
-    this.grpc = address(output.text, /gRPC\s+(\S+)/);
-    this.metrics = address(output.text, /metrics\s+(http:\/\/\S+)/);
+  private constructor(options: MemberOptions) {
+    this.#options = options;
+    this.#program = this.#spawn();
   }
 
   /** Resolves when the node has printed its addresses; rejects with its output when it exits. */
   static async start(options: MemberOptions): Promise<Member> {
-    const { child, output } = launch(options);
-    const exited = once(child, 'exit').then(([code]) => {
-      throw new Error(`the node exited with ${String(code)}: ${output.text}`);
-    });
-    const serving = new Promise<void>((resolve) => {
-      child.stdout?.on('data', () => {
-        if (output.text.includes('curl')) resolve();
-      });
-    });
-    const notice = setTimeout(() => reportSlowStart(child, output.text), SLOW_START_MS).unref();
-    await Promise.race([serving, exited]).finally(() => clearTimeout(notice));
-    exited.catch(() => undefined);
-    return new Member(child, output);
+    const member = new Member(options);
+    await member.#untilServing();
+    return member;
+  }
+
+  /** Returns at once, as it must for the apps that print no addresses. */
+  static launch(options: MemberOptions): Member {
+    return new Member(options);
   }
 
   /** Runs a node that is expected not to start. */
-  static async startFails(
-    options: MemberOptions,
-  ): Promise<{ readonly code: number | null; readonly output: string }> {
-    const { child, output } = launch(options);
-    const [code] = (await once(child, 'close')) as [number | null];
-    return { code, output: output.text.replaceAll(STALLED, '') };
+  static async startFails(options: MemberOptions): Promise<CommandResult> {
+    const { code, output } = await new Member(options).#program.ended;
+    return { code, output: output.replaceAll(STALLED, '') };
   }
 
-  get output(): string {
-    return this.#output.text;
+  get rest(): string {
+    return this.#address(/REST\s+(https?:\/\/\S+)/);
+  }
+
+  get grpc(): string {
+    return this.#address(/gRPC\s+(\S+)/);
+  }
+
+  get metrics(): string {
+    return this.#address(/metrics\s+(http:\/\/\S+)/);
   }
 
   /** The URL of the node's etcd port, if it was started with one. */
   get etcd(): string {
-    return address(this.#output.text, /^ +etcd +(https?:\/\/\S+)/m);
+    return this.#address(/^ +etcd +(https?:\/\/\S+)/m);
+  }
+
+  /** The output since the last start. */
+  get output(): string {
+    return this.#program.output;
   }
 
   get pid(): number {
-    return this.#child.pid as number;
+    return this.#program.pid;
+  }
+
+  get isRunning(): boolean {
+    return this.#program.isRunning;
   }
 
   /** The resident memory that the kernel cannot reclaim. Linux only. */
@@ -96,71 +113,97 @@ export class Member {
     return `${this.rest}/api/v1/keys/${path}${query}`;
   }
 
-  async kill(): Promise<void> {
-    await this.#end('SIGKILL');
+  async metricsPage(): Promise<string> {
+    return (await fetch(this.metrics)).text();
   }
 
-  /** Stops the node gracefully, and returns its exit code. */
-  async stop(): Promise<number | null> {
-    return this.#end('SIGTERM');
+  untilLogged(text: string, timeoutMs?: number): Promise<void> {
+    return this.#program.untilPrinted(text, timeoutMs);
+  }
+
+  /** Asserts that the process exits with code 1, and returns its output. */
+  async refusal(): Promise<string> {
+    const { code, output } = await this.#program.ended;
+    expect({ code, output }).toEqual({ code: 1, output });
+    return output;
   }
 
   /** Resolves with the exit code when the process ends by itself. */
-  async exited(): Promise<number | null> {
-    if (this.#child.exitCode !== null || this.#child.signalCode !== null)
-      return this.#child.exitCode;
-    const [code] = (await once(this.#child, 'exit')) as [number | null];
-    return code;
+  exited(): Promise<number | null> {
+    return this.#program.exited;
   }
 
-  async #end(signal: NodeJS.Signals): Promise<number | null> {
-    if (this.#child.exitCode !== null || this.#child.signalCode !== null)
-      return this.#child.exitCode;
-    const exit = once(this.#child, 'exit');
-    this.#child.kill(signal);
-    const [code] = (await exit) as [number | null];
-    return code;
+  kill(): Promise<void> {
+    return this.#program.kill();
   }
-}
 
-function launch({ dataDir, env, args, program = [process.execPath, MAIN] }: MemberOptions) {
-  const [command, ...words] = program;
-  mkdirSync(dataDir, { recursive: true });
-  const child = spawn(command, [...words, ...(args ?? [])], {
-    cwd: dataDir,
-    env: {
-      PATH: process.env['PATH'],
-      ...OFFLINE_AWS,
-      ...threadVariables(),
-      KVSTORE_DATA_DIR: join(dataDir, 'data'),
-      KVSTORE_HTTP_PORT: '0',
-      KVSTORE_GRPC_PORT: '0',
-      KVSTORE_METRICS_PORT: '0',
-      ...env,
-    },
-    stdio: ['ignore', 'pipe', 'pipe'],
-  });
-  running.add(child);
-  child.once('exit', () => running.delete(child));
-  const output = { text: '' };
-  const collect = (chunk: Buffer): void => {
-    output.text += chunk.toString();
-  };
-  child.stdout.on('data', collect);
-  child.stderr.on('data', collect);
-  return { child, output };
+  /** Stops the process gracefully, and returns its exit code. */
+  stop(): Promise<number | null> {
+    return this.#program.stop();
+  }
+
+  /** Kills the node unless it has ended, and starts it with the same options. */
+  async restart(): Promise<void> {
+    await this.kill();
+    this.#program = this.#spawn();
+    await this.#untilServing();
+  }
+
+  #spawn(): Program {
+    const { dataDir, app = 'standalone', build = root, ports, env, args = [] } = this.#options;
+    const { program: command, cgroup, launcher = [] } = this.#options;
+    const main = command ?? [process.execPath, join(build, `dist/${app}/main.js`)];
+    mkdirSync(dataDir, { recursive: true });
+    const program = new Program([...(cgroup?.launcher ?? []), ...launcher, ...main, ...args], {
+      cwd: dataDir,
+      env: {
+        PATH: process.env['PATH'],
+        ...OFFLINE_AWS,
+        ...threadVariables(),
+        KVSTORE_DATA_DIR: join(dataDir, 'data'),
+        KVSTORE_HTTP_PORT: String(ports?.http ?? 0),
+        KVSTORE_GRPC_PORT: String(ports?.grpc ?? 0),
+        KVSTORE_METRICS_PORT: String(ports?.metrics ?? 0),
+        ...env,
+      },
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
+    running.add(program);
+    program.child.once('exit', (code, signal) => {
+      running.delete(program);
+      if (program.wasStopped) return;
+      this.deaths.push(`the node of ${dataDir} died (${code ?? signal}):\n${program.tail}`);
+    });
+    return program;
+  }
+
+  async #untilServing(): Promise<void> {
+    const program = this.#program;
+    const { promise: serving, resolve, reject } = Promise.withResolvers<void>();
+    const check = (): void => {
+      if (program.output.includes('curl')) resolve();
+    };
+    program.child.stdout?.on('data', check);
+    program.exited
+      .then((code) => reject(new Error(`the node exited with ${code}: ${program.output}`)))
+      .catch(reject);
+    const notice = setTimeout(() => reportSlowStart(program), SLOW_START_MS).unref();
+    await serving.finally(() => clearTimeout(notice));
+    program.child.stdout?.off('data', check);
+    this.#banner = program.output;
+  }
+
+  #address(pattern: RegExp): string {
+    const found = pattern.exec(this.#banner)?.[1];
+    if (found === undefined) throw new Error(`no address ${pattern} in: ${this.output}`);
+    return found;
+  }
 }
 
 /** Reports where a slow start hangs. A test timeout would not show that, and its cleanup kills the node. */
-function reportSlowStart({ pid }: ChildProcess, output: string): void {
+function reportSlowStart({ pid, output }: Program): void {
   const threads = spawnSync('ps', ['-Lo', 'comm,stat,time,wchan:32', '-p', String(pid)]).stdout;
   process.stderr.write(
     `The node has not started after ${SLOW_START_MS} ms. Its output and threads:\n${output}\n${String(threads)}\n`,
   );
-}
-
-function address(text: string, pattern: RegExp): string {
-  const found = pattern.exec(text)?.[1];
-  if (found === undefined) throw new Error(`no address ${pattern} in: ${text}`);
-  return found;
 }

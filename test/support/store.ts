@@ -3,7 +3,7 @@
  * against a cluster of each layout.
  */
 import { freePort } from '@kvstore/testing';
-import { Cluster, killLeftoverClusters, type Layout, LAYOUTS } from './cluster.ts';
+import { Cluster, killLeftoverClusters, type Layout } from './cluster.ts';
 import { killLeftovers, Member } from './member.ts';
 import { temporaryDirectory } from './temporary-directory.ts';
 
@@ -47,7 +47,7 @@ export function storeForTests(kind: StoreKind, env: Variables = {}): Store {
   });
   afterAll(async () => {
     const code = await running?.stop();
-    killLeftovers();
+    await killLeftovers();
     await killLeftoverClusters();
     directory.remove();
     expect(code).toBe(0);
@@ -71,29 +71,21 @@ export function storeForTests(kind: StoreKind, env: Variables = {}): Store {
   };
 }
 
-async function startNode(dataDir: string, variables: Variables): Promise<Running> {
-  const env = {
-    ...variables,
-    KVSTORE_HTTP_PORT: String(await freePort()),
-    KVSTORE_GRPC_PORT: String(await freePort()),
-    KVSTORE_METRICS_PORT: String(await freePort()),
-  };
-  let node = await Member.start({ dataDir, env });
+async function startNode(dataDir: string, env: Variables): Promise<Running> {
+  const ports = { http: await freePort(), grpc: await freePort(), metrics: await freePort() };
+  const node = await Member.start({ dataDir, env, ports });
   const { rest, grpc, metrics } = node;
   return {
     endpoints: [rest],
     grpc,
     metrics,
-    restart: async () => {
-      await node.kill();
-      node = await Member.start({ dataDir, env });
-    },
+    restart: () => node.restart(),
     stop: () => node.stop(),
   };
 }
 
 async function startCluster(dataDir: string, layout: Layout, env: Variables): Promise<Running> {
-  const cluster = await Cluster.start({ dataDir, args: LAYOUTS[layout], env });
+  const cluster = await Cluster.start({ dataDir, layout, env });
   const [grpc = ''] = cluster.grpc;
   const [first = ''] = cluster.processesOf('gateway');
   return {

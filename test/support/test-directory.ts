@@ -1,12 +1,11 @@
 /**
- * Temporary directories that are cleaned up together with the nodes, clusters, services and proxies
+ * Temporary directories that are cleaned up together with the members, clusters and proxies
  * that the tests have left running. Hooks run in the order of their definition, so define a hook
  * that must run before this cleanup above the call.
  */
 import { TcpProxy } from '@kvstore/testing';
 import { killLeftoverClusters } from './cluster.ts';
 import { killLeftovers } from './member.ts';
-import { killLeftoverServices } from './service-process.ts';
 import { temporaryDirectory } from './temporary-directory.ts';
 
 /** An empty directory for each test of a file or a `describe` block. */
@@ -23,8 +22,7 @@ export function directoryForAllTests(): { readonly path: string } {
 function directoryUntil(after: jest.Lifecycle): { readonly path: string } {
   let directory: ReturnType<typeof temporaryDirectory> | undefined;
   after(async () => {
-    killLeftovers();
-    await killLeftoverServices();
+    await killLeftovers();
     await Promise.all([killLeftoverClusters(), TcpProxy.closeAll()]);
     directory?.remove();
     directory = undefined;

@@ -30,7 +30,7 @@ let threads: Threads;
 
 afterEach(async () => {
   for (const end of ends.splice(0)) await end();
-  killLeftovers();
+  await killLeftovers();
 });
 const folder = directoryForEachTest();
 

@@ -42,8 +42,8 @@ beforeEach(() => {
   dataDir = join(directory.path, 'data');
   cpSync(join(template.path, 'data'), dataDir, { recursive: true });
 });
-afterEach(() => {
-  killLeftovers();
+afterEach(async () => {
+  await killLeftovers();
   directory.remove();
 });
 afterAll(() => template.remove());

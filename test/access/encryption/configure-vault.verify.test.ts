@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { freePort, needs } from '@kvstore/testing';
-import { Program, stopPrograms } from '../../etcd/programs/programs.ts';
+import { startProgram, stopPrograms } from '../../etcd/programs/programs.ts';
 import { installedPackage } from '../../support/installed-package.ts';
 import { hasVault, Vault } from '../../support/peers/vault.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
@@ -27,7 +27,7 @@ test('Vault replaces the key file by variables or by an edit, and its seal is re
   const { variables } = vault;
   const PATH = `${dirname((await installedPackage()).kvstore)}:${process.env['PATH']}`;
   const shell = (script: string, env = {}) =>
-    new Program(directory.path, ['sh', '-ec', script], { env: { PATH, ...env } });
+    startProgram(directory.path, ['sh', '-ec', script], { env: { PATH, ...env } });
   const kvstore = (words: string) =>
     shell(`. machines/admin.env; kvstore ${words} --timeout 1m`).result();
   const start = (env = {}) => shell('cd machines/127.0.0.1; exec kvstore start', env);

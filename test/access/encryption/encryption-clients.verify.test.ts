@@ -30,7 +30,7 @@ const directory = temporaryDirectory();
 const ends: (() => unknown)[] = [];
 
 afterAll(async () => {
-  killLeftovers();
+  await killLeftovers();
   for (const end of ends) await end();
   directory.remove();
 });

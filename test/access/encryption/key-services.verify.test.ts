@@ -37,7 +37,7 @@ beforeEach(() => {
   directory = temporaryDirectory();
 });
 afterEach(async () => {
-  killLeftovers();
+  await killLeftovers();
   await killLeftoverClusters();
   await stopPeer?.();
   stopPeer = undefined;

@@ -1,6 +1,6 @@
 /** Tests the hints that a node gives its operator when it waits, or cannot do what an option asks. */
 import { eventually, NatsServer } from '@kvstore/testing';
-import { ServiceProcess } from '../../support/service-process.ts';
+import { Member } from '../../support/member.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { Machine } from './machine.ts';
 import { WAYS } from './ways.ts';
@@ -29,17 +29,14 @@ test.each([
   ['auto removes no member without peers', 'node'],
 ] as const)('a node warns that replace_member %s', async (warning, app) => {
   const nats = await NatsServer.start();
-  const service = new ServiceProcess(app, {
-    KVSTORE_DATA_DIR: directory.path,
+  const env = {
     KVSTORE_NATS_URL: nats.url,
     KVSTORE_CLUSTER_SECRET: 'the-secret-of-this-cluster-0123456789',
     KVSTORE_NODE_ID: 'node-1',
     KVSTORE_INITIAL_CLUSTER: 'node-1',
     KVSTORE_REPLACE_MEMBER: 'auto',
-    KVSTORE_HTTP_PORT: '0',
-    KVSTORE_GRPC_PORT: '0',
-    KVSTORE_METRICS_PORT: '0',
-  });
+  };
+  const service = Member.launch({ dataDir: directory.path, app, env });
   try {
     await service.untilLogged(warning);
     expect(service.output).toMatch(new RegExp(`"level":"warn".*replace_member ${warning}`));

@@ -1,12 +1,13 @@
-/** One machine of a cluster: fixed addresses, a data directory that can be lost and put back, and at most one process. */
+/** One machine of a cluster: fixed addresses, a data directory that can be lost and put back, and a node or its services. */
 import { existsSync, renameSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { eventually } from '@kvstore/testing';
-import { anyFreePorts } from '../../../apps/supervisor/src/cluster/port-plan.ts';
-import { ServiceProcess } from '../../support/service-process.ts';
+import { dirname, join } from 'node:path';
+import { eventually, freePort } from '@kvstore/testing';
+import { type App, Member } from '../../support/member.ts';
 
 export interface Command {
-  readonly app: 'standalone' | 'node';
+  readonly app: App;
+  /** See `MemberOptions`. */
+  readonly build?: string;
   readonly env: Readonly<Record<string, string>>;
 }
 
@@ -24,7 +25,7 @@ export class Machine {
   readonly linkPort: number;
   readonly dataDir: string;
   readonly #metricsPort: number;
-  #process: ServiceProcess | undefined;
+  #members: readonly Member[] = [];
 
   private constructor(folder: string, number: number, ports: readonly number[]) {
     const [http = 0, link = 0, metrics = 0] = ports;
@@ -36,34 +37,41 @@ export class Machine {
   }
 
   static async three(folder: string): Promise<readonly [Machine, Machine, Machine]> {
-    const ports = await anyFreePorts(9);
+    const ports = await Array.fromAsync({ length: 9 }, freePort);
     const machine = (number: number) => new Machine(folder, number, ports.slice(3 * (number - 1)));
     return [machine(1), machine(2), machine(3)];
   }
 
   get isRunning(): boolean {
-    return this.#process?.isRunning === true;
+    return this.#members.some(({ isRunning }) => isRunning);
   }
 
-  /** The output of the machine's latest process. */
+  /** The output of the machine's latest processes. */
   get output(): string {
-    return this.#process?.output ?? '';
+    return this.#members.map(({ output }) => output).join('');
   }
 
-  /** `build`: see `ServiceProcess`. */
-  start({ app, env }: Command, build?: string): void {
-    const own = {
-      KVSTORE_DATA_DIR: this.dataDir,
-      KVSTORE_HTTP_PORT: new URL(this.url).port,
-      KVSTORE_GRPC_PORT: '0',
-      KVSTORE_LINK_PORT: String(this.linkPort),
-      KVSTORE_METRICS_PORT: String(this.#metricsPort),
-    };
-    this.#process = new ServiceProcess(app, { ...own, ...env }, build);
+  /** Among services, the gateway has the metrics port. */
+  start(...commands: readonly Command[]): void {
+    this.#members = commands.map(({ app, build, env }) => {
+      const isNode = app === 'standalone' || app === 'node';
+      const metrics = isNode || app === 'gateway' ? this.#metricsPort : 0;
+      return Member.launch({
+        dataDir: dirname(this.dataDir),
+        app,
+        build,
+        ports: { http: Number(new URL(this.url).port), metrics },
+        env: {
+          KVSTORE_DATA_DIR: this.dataDir,
+          ...(isNode && { KVSTORE_LINK_PORT: String(this.linkPort) }),
+          ...env,
+        },
+      });
+    });
   }
 
   async kill(): Promise<void> {
-    await this.#process?.kill();
+    await Promise.all(this.#members.map((member) => member.kill()));
   }
 
   async loseDisk(): Promise<void> {
@@ -80,12 +88,17 @@ export class Machine {
   }
 
   /** `path` is relative to `/api/v1/`. */
-  ask(method: string, path: string, body?: object): Promise<Answer> {
-    return request(`${this.url}/api/v1/${path}`, method, body);
+  ask(method: string, path: string, body?: object, timeoutMs?: number): Promise<Answer> {
+    return request(`${this.url}/api/v1/${path}`, method, body, timeoutMs);
   }
 
   async answers(probe: 'livez' | 'readyz'): Promise<boolean> {
     return (await request(`${this.url}/${probe}`)).status === 200;
+  }
+
+  /** The text of `/readyz?caught-up`. */
+  async readiness(): Promise<string> {
+    return (await request(`${this.url}/readyz?caught-up`)).text;
   }
 
   /** Waits until the node names its store. The status has no id if no member has answered in time. */
@@ -119,13 +132,18 @@ export class Machine {
   }
 }
 
-async function request(url: string, method = 'GET', body?: object): Promise<Answer> {
+async function request(
+  url: string,
+  method = 'GET',
+  body?: object,
+  timeoutMs = ANSWER_MS,
+): Promise<Answer> {
   const content = body && {
     body: JSON.stringify(body),
     headers: { 'content-type': 'application/json' },
   };
   try {
-    const answer = await fetch(url, { method, signal: AbortSignal.timeout(ANSWER_MS), ...content });
+    const answer = await fetch(url, { method, signal: AbortSignal.timeout(timeoutMs), ...content });
     return { status: answer.status, text: await answer.text() };
   } catch {
     return { status: 0, text: '' };

@@ -51,7 +51,7 @@ describe.each(some(['one node', 'services', 'nodes'] as const, 1))('%s', (layout
     }
   });
   afterAll(async () => {
-    killLeftovers();
+    await killLeftovers();
     await killLeftoverClusters();
     receiver.close();
     directory.remove();
@@ -175,7 +175,7 @@ longTest()(
       expect(await node.stop()).toBe(0);
       expect(node.output).not.toContain('hidden');
     } finally {
-      killLeftovers();
+      await killLeftovers();
       directory.remove();
     }
   },
@@ -198,7 +198,7 @@ longTest()(
       );
       expect(receiver.spans).toEqual([]);
     } finally {
-      killLeftovers();
+      await killLeftovers();
       receiver.close();
       directory.remove();
     }

@@ -10,8 +10,8 @@ const NOT_SAMPLED = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-00';
 
 const directory = directoryForEachTest();
 let receiver: Awaited<ReturnType<typeof startReceiver>>;
-afterEach(() => {
-  killLeftovers();
+afterEach(async () => {
+  await killLeftovers();
   receiver.close();
 });
 

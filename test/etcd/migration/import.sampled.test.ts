@@ -5,9 +5,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { longTest } from '@kvstore/testing';
 import { Authority } from '../../support/certificates.ts';
 import { root } from '../../support/member.ts';
+import type { Program } from '../../support/program.ts';
 import { blocksOf, codeOf } from '../../support/quick-start.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
-import { ETCD, ETCDCTL, Program, testWith } from '../programs/programs.ts';
+import { ETCD, ETCDCTL, startProgram, testWith } from '../programs/programs.ts';
 import { ALL, CLI, Side, startImport, stopSides } from './sides.ts';
 
 const GUIDE = readFileSync(join(root, 'docs/reference/etcd-migration.md'), 'utf8');
@@ -29,7 +30,7 @@ function commandsOf(section: string): string[] {
 
 function shell(code: string, variables: Record<string, string>): Program {
   const env = { PATH: `${dirname(ETCD)}:${process.env['PATH']}`, ...variables };
-  return new Program(directory.path, ['bash', '--norc', '-ec', code], { env });
+  return startProgram(directory.path, ['bash', '--norc', '-ec', code], { env });
 }
 
 async function expectRefusal(program: Program, exitCode: number, cause: string): Promise<void> {
@@ -118,12 +119,12 @@ longWithEtcd(
     }
     const moving = startImport(directory.path, etcd, store, '--follow');
     await moving.untilPrinted('press Enter');
-    moving.signal('SIGSTOP');
+    moving.child.kill('SIGSTOP');
     await etcd.call('LeaseRevoke', { ID: 3 });
     await etcd.call('DeleteRange', { key: btoa('lock/1') });
     await etcd.put('lock/1', '', '1');
     await etcd.call('Compact', { revision: await etcd.revision() });
-    moving.signal('SIGCONT');
+    moving.child.kill('SIGCONT');
     expect(await moving.result('\n')).toContain('etcd has compacted');
     expect(await store.queue()).toEqual(await etcd.queue());
     expect(await store.leases()).toEqual(['1', '2']);

@@ -4,7 +4,8 @@ import { freePort } from '@kvstore/testing';
 import { type EtcdAnswer, EtcdClient } from '../../../apps/gateway/test-support/etcd-client.ts';
 import { CLI_MAIN } from '../../support/command-line.ts';
 import { Member } from '../../support/member.ts';
-import { ETCD, Program, stopPrograms } from '../programs/programs.ts';
+import type { Program } from '../../support/program.ts';
+import { ETCD, startProgram, stopPrograms } from '../programs/programs.ts';
 
 export const ALL = { key: btoa('\0'), range_end: btoa('\0') };
 export const CLI = [process.execPath, CLI_MAIN];
@@ -33,9 +34,9 @@ export class Side {
         `--advertise-client-urls=${url}`,
         '--listen-peer-urls=http://127.0.0.1:0',
       ];
-      const etcd = new Program(folder, [ETCD, ...urls, ...flags, ...more]);
+      const etcd = startProgram(folder, [ETCD, ...urls, ...flags, ...more]);
       await etcd.untilPrinted('serving client traffic');
-      return () => etcd.stop('SIGKILL');
+      return () => etcd.kill();
     });
     return side.restart();
   }
@@ -130,7 +131,7 @@ export function startImport(
   to: Side,
   ...flags: readonly string[]
 ): Program {
-  return new Program(folder, [
+  return startProgram(folder, [
     ...CLI,
     'import',
     `--from-etcd=${from.url}`,

@@ -2,8 +2,9 @@
 import { once } from 'node:events';
 import { Etcd3 } from 'etcd3';
 import type { Cluster } from '../../support/cluster.ts';
+import type { Program } from '../../support/program.ts';
 import { directoryForAllTests } from '../../support/test-directory.ts';
-import { ETCDCTL, Program, startCluster, stopPrograms, testWith } from './programs.ts';
+import { ETCDCTL, startCluster, startProgram, stopPrograms, testWith } from './programs.ts';
 
 const directory = directoryForAllTests();
 let cluster: Cluster;
@@ -16,7 +17,7 @@ afterEach(stopPrograms);
 describe('etcdctl (needs it beside ETCD_BIN, or in PATH)', () => {
   const test = testWith(ETCDCTL);
   const etcdctl = (line: string, endpoints = cluster.etcd.join()): Program =>
-    new Program(directory.path, [
+    startProgram(directory.path, [
       ETCDCTL,
       `--endpoints=${endpoints}`,
       '--command-timeout=60s',

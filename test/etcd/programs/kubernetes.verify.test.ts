@@ -5,8 +5,9 @@ import { eventually, freePort } from '@kvstore/testing';
 import { ControlPlane } from '../../deploy/control-plane.ts';
 import type { Layout } from '../../support/cluster.ts';
 import { Member } from '../../support/member.ts';
+import type { Program } from '../../support/program.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
-import { Program, startCluster, stopPrograms, testWith } from './programs.ts';
+import { startCluster, startProgram, stopPrograms, testWith } from './programs.ts';
 
 const RUN_MS = Number(process.env['KUBE_MINUTES'] ?? 0) * 60_000;
 /** With `nodes`, a gateway dies too. A write in flight there fails, and the script does not repeat it. */
@@ -21,7 +22,7 @@ describe('kube-apiserver (needs it, curl, jq and openssl in PATH)', () => {
   const test = testWith('kube-apiserver', 'curl', 'jq', 'openssl');
   const check = async (endpoints: readonly string[]): Promise<Program> => {
     const words = [endpoints.join(), 'kube', String(await freePort())];
-    return new Program(directory.path, [join(import.meta.dirname, 'kube-on.sh'), ...words]);
+    return startProgram(directory.path, [join(import.meta.dirname, 'kube-on.sh'), ...words]);
   };
 
   test('runs on one node', async () => {

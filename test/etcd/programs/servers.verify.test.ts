@@ -6,8 +6,9 @@ import { join } from 'node:path';
 import { Etcd3 } from 'etcd3';
 import { freePort, freeUdpPort } from '@kvstore/testing';
 import type { Cluster } from '../../support/cluster.ts';
+import type { Program } from '../../support/program.ts';
 import { directoryForAllTests } from '../../support/test-directory.ts';
-import { Program, startCluster, stopPrograms, testWith } from './programs.ts';
+import { startCluster, startProgram, stopPrograms, testWith } from './programs.ts';
 
 const [POSTGRES_BIN = ''] = globSync('/usr/lib/postgresql/*/bin');
 
@@ -46,7 +47,7 @@ testWith('coredns')('CoreDNS resolves a name (needs coredns in PATH)', async () 
   const port = await freeUdpPort();
   const zone = `test:${port} {\nbind 127.0.0.1\netcd {\nendpoint ${cluster.etcd.join(' ')}\n}\n}\n`;
   writeFileSync(join(directory.path, 'Corefile'), zone);
-  const coredns = new Program(directory.path, ['coredns', '-conf', 'Corefile']);
+  const coredns = startProgram(directory.path, ['coredns', '-conf', 'Corefile']);
   const resolver = new Resolver();
   resolver.setServers([`127.0.0.1:${port}`]);
   await etcd.put('/skydns/test/www').value('{"host":"127.0.0.9"}');
@@ -65,7 +66,7 @@ testWith('traefik')(
       etcd.put('traefik/http/routers/r/rule').value(`Path(\`${path}\`)`);
     await etcd.put('traefik/http/routers/r/service').value('ping@internal');
     await route('/x');
-    const traefik = new Program(directory.path, [
+    const traefik = startProgram(directory.path, [
       'traefik',
       `--providers.etcd.endpoints=${hosts()}`,
       `--entrypoints.web.address=${address}`,
@@ -94,7 +95,7 @@ testWith('vault')(
         disable_mlock: true,
       };
       writeFileSync(join(directory.path, name), JSON.stringify(config));
-      const program = new Program(directory.path, [
+      const program = startProgram(directory.path, [
         'env',
         'CHECKPOINT_DISABLE=1',
         'vault',
@@ -167,7 +168,7 @@ testWith('patroni', join(POSTGRES_BIN, 'initdb'))(
         },
       };
       writeFileSync(join(folder, `${name}.yaml`), JSON.stringify(config));
-      const program = new Program(folder, ['patroni', `${name}.yaml`], user);
+      const program = startProgram(folder, ['patroni', `${name}.yaml`], user);
       return { program, untilIs: (role: string) => untilStatus(program, `${api}/${role}`, 200) };
     };
     const first = await start('first');

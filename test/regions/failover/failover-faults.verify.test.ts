@@ -122,7 +122,7 @@ afterEach(() => {
 afterAll(async () => {
   stop.abort();
   await writers;
-  killLeftovers();
+  await killLeftovers();
   await Promise.all([killLeftoverClusters(), TcpProxy.closeAll()]);
   directory.remove();
 });

@@ -24,7 +24,7 @@ const trusted = getCACertificates('default');
 
 afterAll(async () => {
   setDefaultCACertificates(trusted);
-  killLeftovers();
+  await killLeftovers();
   await TcpProxy.closeAll();
   directory.remove();
 });

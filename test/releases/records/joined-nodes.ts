@@ -25,7 +25,7 @@ export async function recordJoinedNodes(build: string, folder: string): Promise<
   try {
     // One at a time: a node gives up joining if the first one takes long to start.
     for (const machine of machines) {
-      machine.start(commandOf(machine, first), build);
+      machine.start({ ...commandOf(machine, first), build });
       await eventually(
         () => `machine ${machine.number} votes: ${machine.output}`,
         async () => (await machine.voters()).length === machine.number,

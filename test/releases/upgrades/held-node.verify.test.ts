@@ -12,7 +12,7 @@ import {
   NEWEST_RELEASE,
   recording,
   releasedMain,
-  releasedNode,
+  releasedPackage,
   type ReleasedStore,
   storeSettings,
   unpackStore,
@@ -56,7 +56,7 @@ test.each(STORES)(
       await node[end]();
     }
 
-    const released = await Member.start({ ...options, program: releasedNode() });
+    const released = await Member.start({ ...options, build: releasedPackage() });
     expect(await readEveryRecord(released.rest, lease)).toMatchObject(answers);
     expect(await valueOf(released, 'before-stop')).toBe(LARGE);
     expect(await valueOf(released, 'before-kill')).toBe(LARGE);
@@ -73,7 +73,7 @@ test.each(STORES)('$kind: it opens a copy that this version has recovered', asyn
   const words = ['recover', '--data-dir', join(directory.path, 'data'), '--older-copy', '--yes'];
   const { stdout } = await runCli(words, { env: options.env });
   expect(stdout).toContain(`feature level   stays ${LIMIT}`);
-  const node = await Member.start({ ...options, program: releasedNode() });
+  const node = await Member.start({ ...options, build: releasedPackage() });
   await untilLevel(node.rest, NEWEST_LEVEL);
   await senderTo(node.rest)('PUT', 'keys/new', { body: 'new' });
   expect((await call(node.rest, 'keys/large')).status).toBe(200);
@@ -100,7 +100,7 @@ test.each(STORES)(
       });
       // Without a destination, the restored store adds no backups to those that are read next.
       const env = { ...options.env, KVSTORE_BACKUP_FOLDER: '', KVSTORE_BACKUP_KEY: '' };
-      const node = await Member.start({ dataDir, env, program: releasedNode() });
+      const node = await Member.start({ dataDir, env, build: releasedPackage() });
       expect(await valueOf(node, 'in-backup')).toBe(LARGE);
       expect(await valueOf(node, 'in-log')).toBe('archived');
       await node.stop();
@@ -115,7 +115,7 @@ test('a new store stops at the limit, and `kvstore status` says what waits', asy
   expect(output).toMatch(new RegExp(`feature.level +${LIMIT}\nfeature.level.limit +${LIMIT}\n`));
   expect(output).toMatch(new RegExp(`waiting.for.level .*\\(level ${FEATURE_LEVEL}\\)`));
   await node.stop();
-  const released = await Member.start({ ...options, program: releasedNode() });
+  const released = await Member.start({ ...options, build: releasedPackage() });
   await untilLevel(released.rest, NEWEST_LEVEL);
 });
 

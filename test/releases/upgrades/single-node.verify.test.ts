@@ -10,7 +10,7 @@ import {
   NEWEST_LEVEL,
   NEWEST_RELEASE,
   recording,
-  releasedNode,
+  releasedPackage,
   storeSettings,
   unpackStore,
 } from '../fixtures.ts';
@@ -61,7 +61,7 @@ test('the newest release opens its data after an upgrade, unless the feature lev
   await senderTo(upgraded.rest)('PUT', 'keys/new', { body: 'new' });
   await upgraded.stop();
 
-  const startRelease = () => Member.start({ ...options, program: releasedNode() });
+  const startRelease = () => Member.start({ ...options, build: releasedPackage() });
   const hasRisen = FEATURE_LEVEL > NEWEST_LEVEL;
   if (hasRisen) await expect(startRelease()).rejects.toThrow('DATA_DIR_OF_NEWER_VERSION');
   const { rest } = await (hasRisen ? Member.start(options) : startRelease());

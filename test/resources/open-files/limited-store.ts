@@ -1,10 +1,9 @@
 /** A store of real processes, each with a limit of open files, behind one interface for all layouts. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { crash } from '@kvstore/std';
 import { eventually, freePort, needsLinux } from '@kvstore/testing';
-import { Cluster, type Layout, LAYOUTS } from '../../support/cluster.ts';
-import { Member, root } from '../../support/member.ts';
+import { Cluster, type Layout } from '../../support/cluster.ts';
+import { Member } from '../../support/member.ts';
 
 export interface LimitedStore {
   /** The URLs of the REST ports, and the addresses of the gRPC ports. */
@@ -46,39 +45,27 @@ export function startLimited(layout: Layout | 'single', folder: string, limit: n
   return layout === 'single' ? startNode(start) : startCluster(start, layout);
 }
 
-async function startNode({ dataDir, env, launcher }: Start): Promise<LimitedStore> {
-  const options = {
-    dataDir,
-    program: [...launcher, process.execPath, join(root, 'dist/standalone/main.js')],
-    args: ['--http-port', String(await freePort()), '--grpc-port', String(await freePort())],
-    env,
-  } as const;
-  let node = await Member.start(options);
-  const nodes = [node];
-  const running = new Set<Member>();
-  const track = (started: Member): void => {
-    running.add(started);
-    started.exited().then(() => running.delete(started), crash);
-  };
-  track(node);
+async function startNode(start: Start): Promise<LimitedStore> {
+  const ports = { http: await freePort(), grpc: await freePort(), metrics: await freePort() };
+  const node = await Member.start({ ...start, ports });
+  let earlierLogs = '';
   return {
     rest: [node.rest],
     grpc: [node.grpc],
     processes: () =>
-      [...running].map(({ pid, metrics }) => ({ name: 'node', pid, storageMetrics: metrics })),
+      node.isRunning ? [{ name: 'node', pid: node.pid, storageMetrics: node.metrics }] : [],
     async restart() {
       await node.kill();
-      node = await Member.start(options);
-      nodes.push(node);
-      track(node);
+      earlierLogs += node.output;
+      await node.restart();
     },
-    logs: () => nodes.map(({ output }) => output).join(''),
+    logs: () => earlierLogs + node.output,
     stop: () => node.stop(),
   };
 }
 
 async function startCluster(start: Start, layout: Layout): Promise<LimitedStore> {
-  const cluster = await Cluster.start({ ...start, args: LAYOUTS[layout] });
+  const cluster = await Cluster.start({ ...start, layout });
   return {
     rest: cluster.http,
     grpc: cluster.grpc,

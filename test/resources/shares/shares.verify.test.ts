@@ -55,7 +55,7 @@ async function fill(admin: KvClient, folder: string): Promise<void> {
 
 test('the node lives, and another person can read, write and subscribe', async () => {
   const node = await startNode();
-  const { rest, metrics } = node.addresses;
+  const { rest, metrics } = node;
   const admin = clientOf(rest, ADMIN_TOKEN);
   for (const folder of ['public/', 'users/ann/']) await fill(admin, folder);
   const guest = new GreedyCaller(rest, 'public/');

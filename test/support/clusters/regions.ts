@@ -14,7 +14,7 @@ type Fields = Record<string, unknown>;
 export interface RegionOptions {
   readonly env?: Variables;
   /** The command of a single node, if it is not that of the built files. */
-  readonly node?: Pick<MemberOptions, 'program' | 'args'>;
+  readonly node?: Pick<MemberOptions, 'build' | 'program' | 'args'>;
   /** Flags for `npm run cluster`. Without them the region is a single node. */
   readonly cluster?: readonly string[];
 }

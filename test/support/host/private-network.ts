@@ -5,7 +5,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { needsRootOnLinux } from '@kvstore/testing';
-import { Program } from '../../etcd/programs/programs.ts';
+import { startProgram } from '../../etcd/programs/programs.ts';
+import type { Program } from '../program.ts';
 
 /** Starts a shell script on a machine. `stopPrograms` ends it, and the machine. */
 export type Shell = (script: string) => Program;
@@ -31,12 +32,12 @@ export class PrivateNetwork {
     const home = join(this.#folder, name);
     mkdirSync(home);
     const boot = 'mount --bind ../hosts /etc/hosts; echo $$ is up; exec cat';
-    const holder = new Program(home, [...UNSHARE, 'sh', '-ec', boot]);
+    const holder = startProgram(home, [...UNSHARE, 'sh', '-ec', boot]);
     await holder.untilPrinted('is up');
     const pid = Number.parseInt(holder.output, 10);
     const enter = ['nsenter', `--target=${pid}`, '--net', '--mount', '--wd'];
     const shell: Shell = (script) =>
-      new Program(home, [...enter, 'bash', '--norc', '-ec', script], { env: this.#env });
+      startProgram(home, [...enter, 'bash', '--norc', '-ec', script], { env: this.#env });
     const plug =
       this.#first === undefined
         ? 'ip link add name lan address 02:00:00:00:00:01 type bridge'

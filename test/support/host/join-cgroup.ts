@@ -1,11 +1,11 @@
 /**
- * Preloaded into the processes of a capped cluster. Each service re-executes itself within its own
+ * Preloaded into the processes of a cluster with cgroups. Each service re-executes itself within its own
  * cgroup, and so starts as it would in a container.
  */
 import { basename, dirname } from 'node:path';
 
-const { HEAVY_LAUNCHERS = '{}', NODE_OPTIONS: _, ...env } = process.env;
-const launchers = JSON.parse(HEAVY_LAUNCHERS) as Readonly<Record<string, readonly string[]>>;
+const { CGROUP_LAUNCHERS = '{}', NODE_OPTIONS: _, ...env } = process.env;
+const launchers = JSON.parse(CGROUP_LAUNCHERS) as Readonly<Record<string, readonly string[]>>;
 const [, main = '', ...words] = process.argv;
 const app = basename(dirname(main));
 const number = env[app === 'gateway' ? 'KVSTORE_GATEWAY_NAME' : 'KVSTORE_NODE_ID']?.at(-1);
