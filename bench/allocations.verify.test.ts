@@ -6,8 +6,8 @@
  * The bounds are about one and a half times what a new process needs. Raise one only for a known reason.
  */
 import { join } from 'node:path';
-import { killLeftovers, Member } from '../test/support/member.ts';
-import { temporaryDirectory } from '../test/support/temporary-directory.ts';
+import { Member } from '../test/support/member.ts';
+import { directoryForAllTests } from '../test/support/test-directory.ts';
 import { grpcCaller, restCaller } from './load/calls.ts';
 import { prefill } from './load/prefill.ts';
 import { runSingleClient } from './load/single-client.ts';
@@ -26,7 +26,7 @@ const KIB_MAX: Readonly<Record<'REST' | 'gRPC', Readonly<Record<Operation, numbe
 const REQUESTS_PER_SAMPLE = 20;
 const SAMPLES_MAX = 30;
 
-const directory = temporaryDirectory();
+const directory = directoryForAllTests();
 const probes = new Probes(join(directory.path, 'probes'));
 let system: System;
 
@@ -42,10 +42,6 @@ beforeAll(async () => {
     metricsUrls: () => [node.metrics],
   };
   await prefill(system, Operations);
-});
-afterAll(async () => {
-  await killLeftovers();
-  directory.remove();
 });
 
 describe.each(['REST', 'gRPC'] as const)('over %s', (protocol) => {

@@ -17,10 +17,10 @@ const codeOf = (work: Promise<unknown>): Promise<string> =>
 
 test.each(eachLayout({ inCi: 'nodes' }))(
   '%s: rights are the same at every gateway, also after each process was killed',
-  async (_layout, flags) => {
+  async (layout) => {
     const cluster = await Cluster.start({
       dataDir: directory.path,
-      args: flags,
+      layout,
     });
     const [one = '', two = ''] = cluster.http;
     const open = new KvClient(one);

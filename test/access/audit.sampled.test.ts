@@ -151,10 +151,10 @@ longTest()('the file is intact after a kill and a stop, with a key of its own', 
 
 longTest().each(EACH_LAYOUT)(
   '%s: each gateway has its file and its anchor',
-  async (_, args) => {
+  async (layout) => {
     const logs = join(folder, 'logs');
     const env = { KVSTORE_CONFIG: configure([{ type: 'file', path: join(logs, 'audit.log') }]) };
-    const cluster = await Cluster.start({ dataDir: join(folder, 'data'), args, env });
+    const cluster = await Cluster.start({ dataDir: join(folder, 'data'), layout, env });
     ends.push(() => cluster.stop());
     const { gateways } = cluster.file;
     for (const { name, http } of gateways) await new KvClient(http).put(`by-${name}`, 'a');
@@ -193,7 +193,7 @@ longTest()(
     }
     const change = () => kv.call('SetRetention', { age_seconds: 600, revisions: 0 });
     await expect(change()).rejects.toMatchObject({ code: 'UNAVAILABLE' });
-    const metrics = await (await fetch(node.metrics)).text();
+    const metrics = await node.metricsPage();
     expect(metrics).toMatch(/^kvstore_audit_failing\S+ 1$/m);
     const dropped = Number(/^kvstore_audit_dropped_total\S+ (\d+)$/m.exec(metrics)?.[1]);
 

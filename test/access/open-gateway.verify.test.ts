@@ -17,7 +17,7 @@ test('a gateway that has lost its token serves nobody, and status, readiness, lo
   writeFileSync(tokenFile, TOKEN);
   const cluster = await Cluster.start({
     dataDir: join(directory.path, 'data'),
-    args: ['--layout', 'nodes'],
+    layout: 'nodes',
     env: {
       KVSTORE_AUTH_TOKEN_FILE: tokenFile,
       ...preloaded(directory.path, 'variables'),

@@ -79,13 +79,13 @@ async function expectRestores(env: Record<string, string>, time: string): Promis
 
 test.each(EACH_LAYOUT)(
   '%s: a copy catches up after an outage, and restores alone',
-  async (_, args) => {
+  async (layout) => {
     const env = {
       ...keys(),
       KVSTORE_BACKUP_FOLDER: path('first'),
       KVSTORE_BACKUP_COPY_FOLDER: path('second'),
     };
-    const cluster = await Cluster.start({ dataDir: path('old'), args, env });
+    const cluster = await Cluster.start({ dataDir: path('old'), layout, env });
     const [http] = cluster.http as readonly [string];
     await untilListed(http, /^copy: .*second, newest backup \d+T/m);
     renameSync(path('second'), path('away'));

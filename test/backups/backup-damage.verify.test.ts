@@ -73,7 +73,7 @@ test('a file with a flipped bit is sent again, also after a restart', async () =
   await eventually('the file is replaced', () => !readFileSync(file).equals(bytes));
   expect(await kvstore(node.rest, 'backup', 'verify')).toMatchObject({ code: 0 });
   await expectRestorable('first', 1);
-  expect(await (await fetch(node.metrics)).text()).toMatch(/^kvstore_backup_restorable 1$/m);
+  expect(await node.metricsPage()).toMatch(/^kvstore_backup_restorable 1$/m);
 });
 
 test('a truncated file of the copy is replaced with the next backup', async () => {
@@ -105,5 +105,5 @@ test('`backup verify` fails if a destination cannot be restored from', async () 
     code: 1,
     output: expect.stringContaining('Create the folder'),
   });
-  expect(await (await fetch(node.metrics)).text()).toMatch(/^kvstore_backup_copy_restorable 0$/m);
+  expect(await node.metricsPage()).toMatch(/^kvstore_backup_copy_restorable 0$/m);
 });

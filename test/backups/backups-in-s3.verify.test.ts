@@ -7,7 +7,7 @@ import { openTarget } from '@kvstore/backup';
 import { SeededRandom } from '@kvstore/std';
 import { eventually, TcpProxy } from '@kvstore/testing';
 import { listed } from '../../libs/backup/src/target/target-conformance.test-support.ts';
-import { Cluster, killLeftoverClusters, LAYOUTS } from '../support/cluster.ts';
+import { Cluster, killLeftoverClusters, type Layout } from '../support/cluster.ts';
 import { runCli } from '../support/command-line.ts';
 import { keysAt, Writers } from '../support/workloads/writers.ts';
 import { hasSwift, startSwiftIn, type Swift, SWIFT_ADMIN } from '../support/peers/swift-server.ts';
@@ -33,7 +33,7 @@ async function startSwiftAgain(): Promise<void> {
   proxy.redirect(swift.port);
 }
 
-function startCluster(name: string, args: readonly string[]): Promise<Cluster> {
+function startCluster(name: string, layout: Layout): Promise<Cluster> {
   const env = {
     KVSTORE_BACKUP_BUCKET: BUCKET,
     KVSTORE_BACKUP_ENDPOINT: endpoint(),
@@ -42,7 +42,7 @@ function startCluster(name: string, args: readonly string[]): Promise<Cluster> {
     AWS_ACCESS_KEY_ID: SWIFT_ADMIN.accessKeyId,
     AWS_SECRET_ACCESS_KEY: SWIFT_ADMIN.secretAccessKey,
   };
-  return Cluster.start({ dataDir: pathOf(name), args, env });
+  return Cluster.start({ dataDir: pathOf(name), layout, env });
 }
 
 /** Runs `kvstore backup …`. Rejects with its output if it fails. */
@@ -108,7 +108,7 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
   });
 
   test('restores to a time and to 20 revisions match what was acknowledged to the writers', async () => {
-    const old = await startCluster('old', LAYOUTS.services);
+    const old = await startCluster('old', 'services');
     await backup(old, 'now');
     const prefixes = Array.from({ length: 25 }, (_, n) => `${n}/`);
     const writes = (writers = new Writers(old.http[0]!, { count: 16, prefixes, pauseMs: 0 }));
@@ -141,7 +141,7 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
     await Promise.all([writes.abandon(), old.stop()]);
     rmSync(pathOf('old'), { recursive: true });
 
-    const fresh = await startCluster('fresh', LAYOUTS.nodes);
+    const fresh = await startCluster('fresh', 'nodes');
     const restored = await backup(fresh, 'restore', '--time', time);
     const { source } = restored as { source: { cluster_id: string; revision: number } };
     const until = writes.acknowledged.filter((write) => write.time! <= time);

@@ -49,12 +49,12 @@ test('one node backs itself up, encrypted, and continues after a restart', async
   node = await Member.start({ dataDir: directory.path, env });
   await put(node.rest, 'later', '1');
   await eventually('the log is archived', async () => {
-    const page = await (await fetch(node.metrics)).text();
+    const page = await node.metricsPage();
     return (
       /^kvstore_backup_archive_lag_entries 0$/m.test(page) && /archived_index [1-9]/.test(page)
     );
   });
-  expect(await (await fetch(node.metrics)).text()).toMatch(
+  expect(await node.metricsPage()).toMatch(
     /^nodejs_eventloop_utilization_ratio{thread="backup"} /m,
   );
   const listed = backup(node, 'list');
@@ -93,10 +93,10 @@ longTest()('a missing destination is reported, and backups resume when it is bac
   expect(backup(node, 'now').status).toBe(0);
 });
 
-longTest().each(EACH_LAYOUT)('%s: a cluster runs a backup service', async (layout, flags) => {
+longTest().each(EACH_LAYOUT)('%s: a cluster runs a backup service', async (layout) => {
   const cluster = await Cluster.start({
     dataDir: join(directory.path, 'data'),
-    args: flags,
+    layout,
     env: { KVSTORE_BACKUP_FOLDER: folder },
   });
   const [http] = cluster.http as readonly [string];

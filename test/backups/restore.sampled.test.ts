@@ -81,7 +81,7 @@ async function contentOf(
 
 async function untilArchived(node: Member): Promise<void> {
   await eventually('the log is archived', async () => {
-    const page = await (await fetch(node.metrics)).text();
+    const page = await node.metricsPage();
     return /^kvstore_backup_archive_lag_entries 0$/m.test(page);
   });
 }
@@ -225,7 +225,7 @@ longTest()('a restore goes on after its process was killed', async () => {
 
 longTest().each(eachLayout({ inCi: 'services' }))(
   '%s: a cluster takes over what one node had',
-  async (_layout, flags) => {
+  async (layout) => {
     const old = await start('old');
     const writes = new Writes(old);
     await writes.write(60);
@@ -235,7 +235,7 @@ longTest().each(eachLayout({ inCi: 'services' }))(
     await old.stop();
     const cluster = await Cluster.start({
       dataDir: join(directory.path, 'cluster'),
-      args: flags,
+      layout,
       env: { KVSTORE_BACKUP_FOLDER: folder, KVSTORE_BACKUP_KEY: KEY },
     });
     const [rest] = cluster.http as readonly [string];
@@ -249,7 +249,7 @@ test('the backups of a node that stops under writes have all that it acknowledge
   const old = await start('old');
   const writers = new Writers(old.rest, { count: 16, pauseMs: 0 });
   await eventually('the log is archived', async () =>
-    /archived_index [1-9]/.test(await (await fetch(old.metrics)).text()),
+    /archived_index [1-9]/.test(await old.metricsPage()),
   );
   expect(await old.stop()).toBe(0);
   await writers.abandon();

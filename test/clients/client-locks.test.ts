@@ -6,9 +6,9 @@ import { KvClient, type Lock } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { z } from 'zod';
 import { Member, root } from '../support/member.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 
-const directory = temporaryDirectory();
+const directory = directoryForAllTests();
 let node: Member;
 let kv: KvClient;
 let warn: jest.SpyInstance;
@@ -23,10 +23,6 @@ beforeEach(() => {
 afterEach(async () => {
   warn.mockRestore();
   await kv.close();
-});
-afterAll(async () => {
-  await node.kill();
-  directory.remove();
 });
 
 /** Starts a job that ignores its signal, and runs until `finish` is called. */

@@ -1,7 +1,6 @@
 /** NestJS microservices that consume a sink of a real node. */
 import 'reflect-metadata';
-import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { KvClient } from '@kvstore/client';
@@ -12,6 +11,7 @@ import { NestFactory } from '@nestjs/core';
 import { EventPattern } from '@nestjs/microservices';
 import { servicesOf } from '../compose/services.ts';
 import { killLeftovers, Member, root } from '../support/member.ts';
+import { Program } from '../support/program.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const PATIENCE_MS = 60_000;
@@ -127,25 +127,13 @@ longTest()(
     await promisify(execFile)(process.execPath, [script, join(directory.path, 'examples')]);
     async function run(action: () => Promise<unknown>, expected: string): Promise<void> {
       const env = { KVSTORE_ENDPOINTS: node.rest };
-      const child = spawn(process.execPath, command, { cwd: directory.path, env });
-      const ended = once(child, 'close');
-      let output = '';
-      for (const stream of [child.stdout, child.stderr])
-        stream.on('data', (text) => (output += text));
-      const prints = (text: string) =>
-        eventually(
-          () => `${text}: ${output}`,
-          () => output.includes(text),
-          PATIENCE_MS,
-        );
-      try {
-        await prints('successfully started');
-        await action();
-        await prints(expected);
-      } finally {
-        child.kill();
-        await ended;
-      }
+      await using service = new Program([process.execPath, ...command], {
+        cwd: directory.path,
+        env,
+      });
+      await service.untilPrinted('successfully started', PATIENCE_MS);
+      await action();
+      await service.untilPrinted(expected, PATIENCE_MS);
     }
     await run(() => kv.put('greeting', 'hello'), 'put greeting hello');
     await kv.put('greeting', 'again');

@@ -2,17 +2,17 @@
  * Behind real proxies with TLS, programs recover from connections that were dropped without a reset,
  * as fast with HTTP/2 as with HTTP/1.1. The suite prints the times.
  */
-import { spawn } from 'node:child_process';
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
-import { eventually, freePort, needs, TcpProxy } from '@kvstore/testing';
+import { freePort, needs, TcpProxy } from '@kvstore/testing';
 import { Authority } from '@kvstore/tls/authority';
 import { hasNginx, Nginx } from '../../apps/gateway/test-support/nginx.ts';
 import { CLI_MAIN } from '../support/command-line.ts';
 import { Member, root } from '../support/member.ts';
 import { Haproxy, hasHaproxy } from '../support/peers/haproxy.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { Program } from '../support/program.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 
 /** Covers the jitter of a watch's pause. A second attempt on the dead connection would take longer. */
 const MARGIN_MS = 2_500;
@@ -61,7 +61,7 @@ const PROGRAMS = {
   ],
 };
 
-const directory = temporaryDirectory();
+const directory = directoryForAllTests();
 const authority = Authority.open(join(directory.path, 'authority'), 'test');
 const { certFile, keyFile } = authority.ensureCertificate('proxy', {
   name: 'proxy',
@@ -73,10 +73,6 @@ beforeAll(async () => {
   // HAProxy looks for the key beside the certificate.
   copyFileSync(keyFile, `${certFile}.key`);
   node = await Member.start({ dataDir: join(directory.path, 'node') });
-});
-afterAll(async () => {
-  await node.stop();
-  directory.remove();
 });
 
 describe.each([
@@ -129,30 +125,22 @@ async function recoveryMs(
   const key = `${port}/value`;
   await using kv = new KvClient(node.rest);
   await kv.put(key, 'before');
-  const program = spawn(process.execPath, argumentsOf(`https://127.0.0.1:${nat.port}`, key), {
-    cwd: root,
-    env: { NODE_EXTRA_CA_CERTS: authority.caFile },
-  });
-  let output = '';
-  for (const stream of [program.stdout, program.stderr])
-    stream.on('data', (chunk: Buffer) => (output += chunk.toString()));
-  const printed = (value: string) =>
-    eventually(
-      () => `the program prints ${value}: ${output}`,
-      () => {
-        if (program.exitCode !== null) throw new Error(`the program has exited: ${output}`);
-        return output.includes(value);
-      },
-    );
+  const program = new Program(
+    [process.execPath, ...argumentsOf(`https://127.0.0.1:${nat.port}`, key)],
+    {
+      cwd: root,
+      env: { NODE_EXTRA_CA_CERTS: authority.caFile },
+    },
+  );
   try {
-    await printed('before');
+    await program.untilPrinted('before', 60_000);
     nat.forgetConnections();
     const droppedAt = performance.now();
     await kv.put(key, 'changed');
-    await printed('changed');
+    await program.untilPrinted('changed', 60_000);
     return Math.round(performance.now() - droppedAt);
   } finally {
-    program.kill('SIGKILL');
+    await program.kill();
     await nat.close();
   }
 }

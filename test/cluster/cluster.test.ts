@@ -51,7 +51,8 @@ test('eight processes lose nothing and apply nothing twice, whichever of them is
 test('the logs of running processes are rotated, and logging continues in the new files', async () => {
   const cluster = await Cluster.start({
     dataDir: directory.path,
-    args: ['--layout', 'nodes', '--nodes', '1', '--nats', '1', '--no-restart'],
+    layout: 'nodes',
+    args: ['--nodes', '1', '--nats', '1', '--no-restart'],
   });
   const logs = ['node-1', 'nats-1'].map((name) => cluster.member(name).log);
   const fullBytes = 16 * 1024 * 1024;

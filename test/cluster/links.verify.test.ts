@@ -21,10 +21,11 @@ async function untilLinked(cluster: Cluster, counter: Counter): Promise<string> 
 
 test.each(EACH_LAYOUT)(
   '%s: entries take the links, and a dead leader or nats-server costs no write',
-  async (_layout, flags) => {
+  async (layout) => {
     const cluster = await Cluster.start({
       dataDir: directory.path,
-      args: ['--no-restart', '--nats', '1', ...flags],
+      layout,
+      args: ['--no-restart', '--nats', '1'],
       env: { KVSTORE_LINK_PORT: '0' },
     });
     const counter = new Counter(cluster);
@@ -52,10 +53,11 @@ test.each(EACH_LAYOUT)(
 
 test.each(EACH_LAYOUT)(
   '%s: with --tls, links use TLS with the certificates of the processes',
-  async (_layout, flags) => {
+  async (layout) => {
     const cluster = Cluster.launch({
       dataDir: directory.path,
-      args: ['--tls', '--nats', '1', ...flags],
+      layout,
+      args: ['--tls', '--nats', '1'],
       env: { KVSTORE_LINK_PORT: '0' },
     });
     await eventually('it is ready', () => cluster.output.includes('is ready after'), 90_000);

@@ -59,8 +59,7 @@ describe('one durable node', () => {
       );
       const head = await fetch(node.url(key), { method: 'HEAD' });
       expect([head.status, head.headers.get('content-length')]).toEqual([200, '300000']);
-      await node.kill();
-      node = await Member.start({ dataDir: directory.path });
+      await node.restart();
     }
 
     expect((await fetch(node.url(key), { method: 'DELETE' })).status).toBe(204);
@@ -89,7 +88,7 @@ describe('one durable node', () => {
     const urls = [`${node.url('a')}?${future}`, `${node.rest}/api/v1/keys?${future}`];
     const answers = urls.map(async (url) => (await fetch(url)).json());
     await eventually('both reads wait', async () => {
-      const metrics = await (await fetch(node.metrics)).text();
+      const metrics = await node.metricsPage();
       return Number(/^kvstore_gateway_waiting_reads\S* (\d+)$/m.exec(metrics)?.[1]) >= 2;
     });
     expect(await node.stop()).toBe(0);
@@ -113,8 +112,7 @@ describe('one durable node', () => {
     await fetch(node.url('a'), { method: 'DELETE' });
     const again = await fetch(node.url('a'), { method: 'PUT', body: 'two' });
     expect((await again.json()) as object).toMatchObject({ version: 1 });
-    await node.kill();
-    node = await Member.start({ dataDir: directory.path });
+    await node.restart();
     const stale = await fetch(node.url('a'), {
       method: 'PUT',
       headers: { 'if-match': old },
@@ -138,8 +136,7 @@ describe('one durable node', () => {
         body: 'x',
       });
     const first = (await (await write()).json()) as { readonly revision: number };
-    await node.kill();
-    node = await Member.start({ dataDir: directory.path });
+    await node.restart();
     expect(await (await write()).json()).toEqual(first);
     expect((await fetch(node.url('counter'))).headers.get('kv-version')).toBe('1');
   });
@@ -148,7 +145,7 @@ describe('one durable node', () => {
     expect((await fetch(`${node.rest}/livez`)).status).toBe(200);
     expect((await fetch(`${node.rest}/readyz?verbose`)).status).toBe(200);
     await fetch(node.url('a'), { method: 'PUT', body: 'one' });
-    const text = await (await fetch(node.metrics)).text();
+    const text = await node.metricsPage();
     for (const name of [
       'kvstore_request_duration_seconds_count{',
       'kvstore_leader_elections_total',

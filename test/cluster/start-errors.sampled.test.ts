@@ -113,7 +113,7 @@ describe('a node that cannot start', () => {
           fetch(node.url(`key-${i}`, '?timeout=60s'), { method: 'PUT', body }),
         );
         for (const { ok } of await Promise.all(puts)) expect(ok).toBe(true);
-        const metrics = await (await fetch(node.metrics)).text();
+        const metrics = await node.metricsPage();
         return Number(/kvstore_raft_log_first_index\{.*\} (\d+)/.exec(metrics)?.[1]) > 1;
       },
       110_000,

@@ -15,9 +15,9 @@ const directory = directoryForEachTest();
 
 test.each(EACH_LAYOUT)(
   `%s: ${KEYS} keys are deleted in steps of one revision, also when the leader is killed half-way`,
-  async (_layout, flags) => {
-    const args = ['--no-restart', ...flags];
-    const cluster = await Cluster.start({ dataDir: directory.path, args });
+  async (layout) => {
+    const args = ['--no-restart'];
+    const cluster = await Cluster.start({ dataDir: directory.path, layout, args });
     const leader = await cluster.leader();
     const [gateway = ''] = cluster.httpWithout(leader);
     const api = `${gateway}/api/v1`;

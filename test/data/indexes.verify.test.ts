@@ -37,11 +37,11 @@ const directory = directoryForEachTest();
 
 test.each(EACH_LAYOUT)(
   '%s: on every replica an index equals a scan at every revision, after the leader and each storage were killed',
-  async (_, layout) => {
+  async (layout) => {
     const seed = runSeed();
     const env = { KVSTORE_MEMTABLE_SIZE: '1MB' };
-    const args = ['--no-restart', ...layout];
-    const cluster = await Cluster.start({ dataDir: directory.path, args, env });
+    const args = ['--no-restart'];
+    const cluster = await Cluster.start({ dataDir: directory.path, layout, args, env });
     await using kv = new KvClient(cluster.http, { timeout: '60s' });
     await putMany(cluster.http[0] ?? '', 'u/3/', FILLERS, () => '{}');
     const stateOf = async (name: Name) => (await kv.call('IndexGet', { name })).index;

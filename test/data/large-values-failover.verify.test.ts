@@ -7,10 +7,11 @@ const directory = directoryForEachTest();
 
 test.each(EACH_LAYOUT)(
   '%s: a value of 16 MiB comes back byte for byte, across a leader change',
-  async (_layout, flags) => {
+  async (layout) => {
     const cluster = await Cluster.start({
       dataDir: directory.path,
-      args: ['--no-restart', ...flags],
+      layout,
+      args: ['--no-restart'],
     });
     const leader = await cluster.leader();
     const [http] = cluster.httpWithout(leader);

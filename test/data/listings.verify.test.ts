@@ -140,9 +140,9 @@ function untilListed(cluster: Cluster): Promise<void> {
 
 test.each(EACH_LAYOUT)(
   `%s: pages of ${KEYS} keys that change are the keys of one revision, each once`,
-  async (layout, flags) => {
-    const args = ['--no-restart', ...flags];
-    const cluster = await Cluster.start({ dataDir: directory.path, args });
+  async (layout) => {
+    const args = ['--no-restart'];
+    const cluster = await Cluster.start({ dataDir: directory.path, layout, args });
     await untilListed(cluster);
     // Not all gateways are used, because killing a node also kills its gateway.
     const ways = waysOf(cluster).slice(0, GATEWAYS_LEFT * 2);

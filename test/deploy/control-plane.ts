@@ -1,5 +1,5 @@
 /** A real etcd, kube-apiserver and kube-controller-manager on loopback, with `kubectl` and `helm` for them. */
-import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -10,6 +10,7 @@ import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { eventually, freePort } from '@kvstore/testing';
 import { Authority } from '@kvstore/tls/authority';
+import { Program } from '../support/program.ts';
 
 const ETCD = process.env['ETCD_BIN'] ?? 'etcd';
 const PROGRAMS = [ETCD, 'kube-apiserver', 'kube-controller-manager', 'kubectl', 'helm'];
@@ -44,11 +45,10 @@ export class ControlPlane {
   readonly kubeconfig: string;
   readonly #folder: string;
   readonly #token = randomBytes(16).toString('hex');
-  readonly #children: ChildProcess[] = [];
+  readonly #programs: Program[] = [];
   #agent: Agent | undefined;
   #server = '';
   #authority = '';
-  #output = '';
 
   constructor(folder: string) {
     this.#folder = folder;
@@ -78,7 +78,8 @@ export class ControlPlane {
       'service-cluster-ip-range': '10.96.0.0/24',
     });
     const isReady = () => this.#send('GET', '/readyz').then(Boolean, () => false);
-    await eventually(() => `kube-apiserver is ready\n${this.#output}`, isReady, 180_000);
+    const logs = (): string => this.#programs.map(({ tail }) => tail).join('\n');
+    await eventually(() => `kube-apiserver is ready\n${logs()}`, isReady, 180_000);
     this.#spawn('kube-controller-manager', {
       kubeconfig: this.kubeconfig,
       controllers: CONTROLLERS.join(),
@@ -91,9 +92,7 @@ export class ControlPlane {
 
   async stop(): Promise<void> {
     this.#agent?.destroy();
-    for (const child of this.#children.toReversed()) {
-      if (child.kill('SIGKILL')) await once(child, 'exit');
-    }
+    for (const program of this.#programs.toReversed()) await program.kill();
   }
 
   /** A PATCH is a merge patch. Throws `ApiError`. */
@@ -197,12 +196,6 @@ export class ControlPlane {
 
   #spawn(program: string, flags: Readonly<Record<string, string>>): void {
     const words = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
-    const child = spawn(program, words, { cwd: this.#folder, env: this.#env });
-    for (const stream of [child.stdout, child.stderr]) {
-      stream.on('data', (chunk: Buffer) => {
-        this.#output = (this.#output + chunk.toString()).slice(-8_000);
-      });
-    }
-    this.#children.push(child);
+    this.#programs.push(new Program([program, ...words], { cwd: this.#folder, env: this.#env }));
   }
 }

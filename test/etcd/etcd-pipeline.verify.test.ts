@@ -110,7 +110,7 @@ test('calls are in the metrics and in the audit log, without values, passwords a
   const success = [{ request_txn: { success: [{ request_put: kv('own/a', 'hidden') }] } }];
   await etcd.call('Txn', { success }, token);
   await etcd.call('Range', kv('other'), token);
-  const metrics = await (await fetch(node.metrics)).text();
+  const metrics = await node.metricsPage();
   expect(metrics).toMatch(/_count(?=.*"etcd")(?=.*"txn")(?=.*"OK").* 1\n/);
   expect(metrics).toMatch(/_count(?=.*"etcd")(?=.*"range")(?=.*"PERMISSION_DENIED").* 1\n/);
   await node.stop();

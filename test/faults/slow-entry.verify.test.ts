@@ -13,7 +13,8 @@ let cluster: Cluster;
 beforeAll(async () => {
   cluster = await Cluster.start({
     dataDir: directory.path,
-    args: ['--layout', 'nodes', '--no-restart'],
+    layout: 'nodes',
+    args: ['--no-restart'],
     env: preloaded(directory.path, 'slow-values'),
   });
   const hasLevel = async () => ((await cluster.status()).feature_level ?? 1) > 1;

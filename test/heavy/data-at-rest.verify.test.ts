@@ -40,7 +40,7 @@ beforeAll(async () => {
 afterAll(() => stage.clear());
 
 async function blocksOpened(): Promise<number> {
-  const text = await (await fetch(node.metrics)).text();
+  const text = await node.metricsPage();
   const counts = [
     ...text.matchAll(/^kvstore_storage_cache_lookups_total\{.*"blocks".*\} (\S+)$/gm),
   ];

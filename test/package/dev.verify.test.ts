@@ -1,10 +1,9 @@
 /** `npm run dev`. Other tests run from the same sources, so this one adds a file and changes none. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually, freePort } from '@kvstore/testing';
+import { freePort } from '@kvstore/testing';
 import { root } from '../support/member.ts';
+import { Program } from '../support/program.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const START_MS = 300_000;
@@ -18,7 +17,7 @@ test.each([
 ])('apps/%s runs under the inspector, and keeps its data at a restart', async (app, words) => {
   const [http, inspector, link] = [await freePort(), await freePort(), await freePort()];
   const main = join(root, 'scripts/dev/main.ts');
-  const dev = spawn(process.execPath, [main, ...words, `--inspect=${inspector}`], {
+  const dev = new Program([process.execPath, main, ...words, `--inspect=${inspector}`], {
     cwd: directory.path,
     env: {
       KVSTORE_HTTP_PORT: String(http),
@@ -29,12 +28,7 @@ test.each([
     },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
-  const closed = once(dev, 'close');
-  let output = '';
-  for (const stream of [dev.stdout, dev.stderr])
-    stream.on('data', (chunk) => (output += String(chunk)));
-  const until = (condition: () => Promise<boolean>): Promise<void> =>
-    eventually(() => `an answer. The output was:\n${output}`, condition, START_MS);
+  const until = (condition: () => Promise<boolean>) => dev.until('an answer', condition, START_MS);
   const key = `http://127.0.0.1:${http}/api/v1/keys/greeting`;
   const succeeds = (init?: RequestInit): Promise<boolean> =>
     fetch(key, init).then(
@@ -57,8 +51,7 @@ test.each([
     await until(succeeds);
     expect(await (await fetch(key)).text()).toBe('hello');
   } finally {
-    dev.kill();
-    await closed;
+    await Promise.all([dev.stop(), dev.ended]);
     rmSync(ADDED_FILE, { force: true });
   }
 });

@@ -1,5 +1,4 @@
 /** The compiled `examples/nest-service` as two processes, with a burst, a kill, a restart of the store and a rolling deploy. */
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
@@ -7,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { KvClient } from '@kvstore/client';
 import { eventually, freePort } from '@kvstore/testing';
 import { Member } from '../support/member.ts';
+import { Program } from '../support/program.ts';
 
 type Replica = Awaited<ReturnType<typeof startReplica>>;
 
@@ -115,16 +115,12 @@ async function startReplica(cwd: string, store: string, mailUrl: string, digestC
     DIGEST_CRON: digestCron,
     SESSION_SECRET: 'for tests',
   };
-  const child = spawn(process.execPath, ['dist/main.js'], {
+  const child = new Program([process.execPath, 'dist/main.js'], {
     cwd,
     env,
     stdio: ['ignore', 'ignore', 'inherit'],
   });
-  const exited = once(child, 'exit');
-  const end = async (signal: NodeJS.Signals): Promise<void> => {
-    child.kill(signal);
-    await exited;
-  };
+  const end = async (signal: NodeJS.Signals): Promise<void> => void (await child.stop(signal));
   try {
     await eventually('the replica listens', () => fetch(url).then(Boolean, () => false));
   } catch (error) {

@@ -83,9 +83,7 @@ test('an edge serves reads and watches while it is cut off, also after a restart
   };
   await sees(/"put"[^]*"expire"/);
   expect(Number((await read('app/a')).headers.get('kv-mirror-age'))).toBeGreaterThan(5);
-  expect(await (await fetch(edge.metrics)).text()).toMatch(
-    /^kvstore_gateway_mirror_role\{.*"edge".*\} 1$/m,
-  );
+  expect(await edge.metricsPage()).toMatch(/^kvstore_gateway_mirror_role\{.*"edge".*\} 1$/m);
   proxy.heal();
   await sees(/"later"/);
   await events.cancel();

@@ -53,7 +53,7 @@ try {
   await write('backed-up-member', (folder) => recordBackedUpMember(supervisor, folder));
   await write('joined', (folder) => recordJoinedNodes(build, folder));
   const cluster = { supervisor, level, client };
-  for (const [layout] of EACH_LAYOUT) {
+  for (const layout of EACH_LAYOUT) {
     await write(`killed-${layout}`, (folder) => recordKilledCluster(cluster, layout, folder));
     await write(`unsealed-${layout}`, (folder) => recordUnsealedCluster(cluster, layout, folder));
   }

@@ -68,7 +68,7 @@ async function open([release, layout]: Row, downMs: number) {
 
   const level = RELEASED_LEVELS[release];
   const env = { ...clockAt(killed.timeMs + downMs), ...clusterSettings(directory.path, level) };
-  const cluster = Cluster.launch({ dataDir, env, args: LAYOUTS[layout] });
+  const cluster = Cluster.launch({ dataDir, env, layout });
   if (killed.lease !== undefined) {
     cluster.statusHeaders = {
       authorization: `Basic ${btoa(`${ADMIN.username}:${ADMIN.password}`)}`,

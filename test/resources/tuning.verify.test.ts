@@ -26,7 +26,7 @@ afterAll(async () => {
 });
 
 async function memoryOf(node: Member) {
-  const text = await (await fetch(node.metrics)).text();
+  const text = await node.metricsPage();
   const gauge = (name: string): number =>
     Number(new RegExp(`^kvstore_storage_${name}.* (\\S+)$`, 'm').exec(text)?.[1]);
   return {

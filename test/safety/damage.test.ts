@@ -28,7 +28,7 @@ describe('a damaged log', () => {
     const logs = join(directory.path, 'data/standalone/consensus/g0/log');
     await eventually('the note is level', async () => {
       const note = readFileSync(join(logs, 'durable-note'));
-      const metrics = await (await fetch(node.metrics)).text();
+      const metrics = await node.metricsPage();
       const durable = /^kvstore_raft_durable_index\{[^}]*\} (\d+)/m.exec(metrics)?.[1];
       return note.length > 0 && note.readUInt32BE(4) === Number(durable);
     });

@@ -4,7 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { Cluster, killLeftoverClusters } from '../support/cluster.ts';
-import { MixedCluster } from '../releases/upgrades/mixed-cluster.ts';
+import { replace, startReleased } from '../releases/upgrades/mixed-cluster.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { fillDisk, mountTmpfs } from '../support/host/tmpfs.ts';
 
@@ -41,9 +41,8 @@ async function put(cluster: Cluster, key: string): Promise<number> {
 test('a leader with a full disk hands over before a write fails, also with processes of the newest release', async () => {
   giveSmallDisks('node-1');
   const current = ['gateway-1', 'consensus-1', 'consensus-2', 'storage-1', 'storage-2'];
-  const mixed = await MixedCluster.start(directory.path, { gateways: 1 });
-  const { cluster } = mixed;
-  await mixed.replace('current', ...current);
+  const cluster = await startReleased(directory.path, { gateways: 1 });
+  await replace(cluster, 'current', ...current);
   await cluster.untilReady();
   await cluster.untilEqual();
   expect(await cluster.command('transfer', 'node-1')).toMatchObject({ code: 0 });

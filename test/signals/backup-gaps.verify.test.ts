@@ -58,7 +58,7 @@ test('a piece that is emptied or deleted between two backups is a gap', async ()
   await untilPrinted(node, 'backup list', /GAP/);
   rmSync(lost);
   await expectTrueGap(node);
-  const metrics = await (await fetch(node.metrics)).text();
+  const metrics = await node.metricsPage();
   expect(metrics).toMatch(/^kvstore_backup_gaps 1$/m);
   expect(metrics).toMatch(/^kvstore_backup_failures_total 1$/m);
 

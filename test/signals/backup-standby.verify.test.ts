@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { needs, needsRootOnLinux } from '@kvstore/testing';
 import { releasedPackage } from '../releases/fixtures.ts';
 import { installedPackage, startInstalled } from '../support/installed-package.ts';
-import type { Member } from '../support/member.ts';
+import { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { periodsOf, run, succeed, untilPrinted } from './backup-steps.ts';
 
@@ -37,9 +37,9 @@ test.each(['this version', 'the newest release'])(
     mkdirSync(path('backups'));
     const isReleased = version === 'the newest release';
     const options = { dataDir: path('node-1'), env: env() };
-    const first = await startInstalled(
-      isReleased ? { ...options, build: releasedPackage() } : options,
-    );
+    const first = await (isReleased
+      ? Member.start({ ...options, build: releasedPackage() })
+      : startInstalled(options));
     await succeed(first, 'backup now');
     const second = await joinWithoutMount('node-2', first);
     const third = await joinWithoutMount('node-3', first);
@@ -48,9 +48,7 @@ test.each(['this version', 'the newest release'])(
       'status',
       /made by node-1; FAILING on node-2: .* does not contain .*FAILING on node-3/,
     );
-    expect(await (await fetch(third.metrics)).text()).toContain(
-      'kvstore_backup_archive_failing{role="standby"} 1',
-    );
+    expect(await third.metricsPage()).toContain('kvstore_backup_archive_failing{role="standby"} 1');
 
     await first.stop();
     await succeed(second, 'put meanwhile 1');

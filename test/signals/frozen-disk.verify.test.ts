@@ -50,9 +50,9 @@ async function expectEachGatewayToServe({ http }: Cluster): Promise<void> {
   }
 }
 
-describe.each(EACH_LAYOUT)('an idle cluster of %s', (_, flags) => {
+describe.each(EACH_LAYOUT)('an idle cluster of %s', (layout) => {
   test('lets only the member with the frozen disk stop, and a frozen leader hands over', async () => {
-    const { cluster, disk, kvstore } = await start(flags);
+    const { cluster, disk, kvstore } = await start(LAYOUTS[layout]);
     const admin = `${cluster.http[0]}/api/v1/admin`;
     expect(await kvstore('member can-stop node-2 --wait 30s')).toEqual(exits(0, 'yes: node-2'));
     expect(await kvstore('member can-stop node-9')).toEqual(exits(2, 'node-9 is not a member'));

@@ -69,9 +69,9 @@ test('one node goes on when its directory is back, and writes nothing into a cop
 
 test.each(EACH_LAYOUT)(
   'a cluster of %s takes writes until a majority has lost its directories',
-  async (_, args) => {
+  async (layout) => {
     const { supervisor: main } = await installedPackage();
-    const cluster = await Cluster.start({ dataDir, args, main });
+    const cluster = await Cluster.start({ dataDir, layout, main });
     const [gateway = ''] = cluster.http;
     const leader = await cluster.leader();
     const remove = (name: string): void =>

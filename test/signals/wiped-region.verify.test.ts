@@ -53,7 +53,7 @@ function untilAlarm(region: ProcessRegion, value: 0 | 1): Promise<void> {
   const line = `\nkvstore_gateway_mirror_two_primaries ${value}`;
   return eventually(
     () => `the alarm is ${value}: ${node.output}`,
-    async () => (await (await fetch(node.metrics)).text()).includes(line),
+    async () => (await node.metricsPage()).includes(line),
   );
 }
 

@@ -9,7 +9,7 @@ import { DAY_MS, HOUR_MS } from '../faults/inject/clocks.ts';
 import { libfaketime, wrongClock } from '../faults/inject/faketime.ts';
 import { SharedSite } from '../faults/shared-site.ts';
 import { aimedAt } from '../faults/victims.ts';
-import { EACH_LAYOUT } from '../support/cluster.ts';
+import { EACH_LAYOUT, LAYOUTS } from '../support/cluster.ts';
 import { fakeClock, setFakeClock } from '../support/host/faketime.ts';
 import { installedPackage, runInstalled, startInstalled } from '../support/installed-package.ts';
 import { killLeftovers } from '../support/member.ts';
@@ -65,9 +65,13 @@ function machine(name: string, ...args: readonly string[]) {
 
 test.each(EACH_LAYOUT)(
   'a wrong clock of the backup service and the leader changes nothing (%s)',
-  async (_, flags) => {
+  async (layout) => {
     const { supervisor: main } = await installedPackage();
-    const site = await shared.with({ flags, needs: [libfaketime, backupFolder], main });
+    const site = await shared.with({
+      flags: LAYOUTS[layout],
+      needs: [libfaketime, backupFolder],
+      main,
+    });
     const { cluster } = site;
     const url = cluster.http[0] as string;
     const kv = clientOf(url);

@@ -27,18 +27,14 @@ export const LAYOUTS = {
 } as const;
 export type Layout = keyof typeof LAYOUTS;
 
-/** Rows for `test.each`: the name of a layout, and its flags. */
-export const EACH_LAYOUT = Object.entries(LAYOUTS) as readonly (readonly [
-  Layout,
-  readonly string[],
-])[];
+export const EACH_LAYOUT = Object.keys(LAYOUTS) as readonly Layout[];
 
 /**
  * `EACH_LAYOUT` for a suite that runs on every commit: CI uses one layout, and the run of the
  * suite's group uses both.
  */
-export function eachLayout({ inCi }: { readonly inCi: Layout }): typeof EACH_LAYOUT {
-  return EACH_LAYOUT.filter(([layout]) => !IS_CI || layout === inCi);
+export function eachLayout({ inCi }: { readonly inCi: Layout }): readonly Layout[] {
+  return EACH_LAYOUT.filter((layout) => !IS_CI || layout === inCi);
 }
 
 export interface ClusterFile {

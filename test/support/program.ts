@@ -88,7 +88,7 @@ export class Program implements AsyncDisposable {
     await this.stop('SIGKILL');
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.kill();
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop();
   }
 }

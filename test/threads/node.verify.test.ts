@@ -8,7 +8,7 @@ import { text } from 'node:stream/consumers';
 import { eventually } from '@kvstore/testing';
 import { preloaded } from '../faults/preloaded/preloaded.ts';
 import { writeSetting } from '../faults/preloaded/settings.ts';
-import { Cluster, LAYOUTS } from '../support/cluster.ts';
+import { Cluster } from '../support/cluster.ts';
 import { type MemberOptions, Member, root } from '../support/member.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
 
@@ -149,7 +149,8 @@ test('a member is not ready on any thread after SIGUSR2, and is killed when a th
   const dataDir = newFolder();
   const cluster = await Cluster.start({
     dataDir: join(dataDir, 'data'),
-    args: ['--no-restart', ...LAYOUTS.nodes],
+    layout: 'nodes',
+    args: ['--no-restart'],
     env: { ...WITH_THREADS, ...preloaded(dataDir, 'thread-fault') },
   });
   const { pid, log } = cluster.member(cluster.processWith('gateway-1'));

@@ -89,7 +89,7 @@ async function addUser(name: string, settings: object = { password: PASSWORD }):
 }
 
 async function metric(series: RegExp): Promise<number[]> {
-  const lines = (await (await fetch(node.metrics)).text()).split('\n');
+  const lines = (await node.metricsPage()).split('\n');
   return lines.filter((line) => series.test(line)).map((line) => Number(line.split(' ').at(-1)));
 }
 

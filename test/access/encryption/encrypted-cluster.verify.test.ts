@@ -9,7 +9,7 @@ import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
 import { clockAt, releasesWith, unpackNamedStore } from '../../releases/fixtures.ts';
 import { FLUSHES, ROUNDS } from '../../releases/records/unsealed-cluster.ts';
-import { Cluster, EACH_LAYOUT } from '../../support/cluster.ts';
+import { Cluster, EACH_LAYOUT, type Layout } from '../../support/cluster.ts';
 import { kvstore } from '../../support/command-line.ts';
 import {
   encryptionOf,
@@ -39,15 +39,15 @@ beforeEach(() => {
 
 const restOf = (cluster: Cluster): string => cluster.http[0] as string;
 
-async function started(args: readonly string[], env: Readonly<Record<string, string>>) {
-  const cluster = await Cluster.start({ dataDir, args, env: { ...FLUSHES, ...env } });
+async function started(layout: Layout, env: Readonly<Record<string, string>>) {
+  const cluster = await Cluster.start({ dataDir, layout, env: { ...FLUSHES, ...env } });
   await cluster.untilEqual();
   return cluster;
 }
 
 test.each(EACH_LAYOUT)(
   '%s: no plain text after flushes, a backup, a new key and a snapshot',
-  async (_, args) => {
+  async (layout) => {
     const backups = join(directory.path, 'backups');
     mkdirSync(backups);
     const env = {
@@ -57,7 +57,8 @@ test.each(EACH_LAYOUT)(
     // `started` is not used, so that the first writes come as early as possible.
     let cluster = await Cluster.start({
       dataDir,
-      args: [...args, '--encryption-key-file', key],
+      layout,
+      args: ['--encryption-key-file', key],
       env: { ...FLUSHES, ...env },
     });
     const rounds = ['a', 'b', 'c'];
@@ -72,7 +73,7 @@ test.each(EACH_LAYOUT)(
 
     const next = newKeyFile(directory.path, 'next.key');
     const withNext = { ...env, KVSTORE_ENCRYPTION_KEY_FILE: next };
-    cluster = await started(args, { ...withNext, KVSTORE_ENCRYPTION_PREVIOUS: key });
+    cluster = await started(layout, { ...withNext, KVSTORE_ENCRYPTION_PREVIOUS: key });
     const writers = new Writers(cluster.http, { count: 2 });
     await reseal(restOf(cluster));
     await writers.stop();
@@ -82,7 +83,7 @@ test.each(EACH_LAYOUT)(
 
     // The reseal has cut the logs, so an empty storage needs a snapshot.
     rmSync(join(dataDir, 'node-1/storage'), { recursive: true });
-    cluster = await started(args, withNext);
+    cluster = await started(layout, withNext);
     expect(cluster.log(cluster.processWith('storage-1'))).toContain('holds a snapshot');
     await expectMarkers(restOf(cluster), ...rounds);
     await cluster.stop();
@@ -91,13 +92,13 @@ test.each(EACH_LAYOUT)(
   TEST_MS,
 );
 
-const UNSEALED = EACH_LAYOUT.flatMap(([layout, args]) =>
-  releasesWith(`unsealed-${layout}`).map((release) => [release, layout, args] as const),
+const UNSEALED = EACH_LAYOUT.flatMap((layout) =>
+  releasesWith(`unsealed-${layout}`).map((release) => [release, layout] as const),
 );
 
 test.each(UNSEALED)(
   '%s, %s: a released store has no plain text after a reseal',
-  async (release, layout, args) => {
+  async (release, layout) => {
     const { timeMs } = unpackNamedStore(release, `unsealed-${layout}`, dataDir);
     const holders = [
       'node-2/consensus',
@@ -107,7 +108,7 @@ test.each(UNSEALED)(
     for (const holder of holders) expect(filesWithMarker(join(dataDir, holder))).not.toEqual([]);
 
     const env = { ...clockAt(timeMs + LATER_MS), KVSTORE_ENCRYPTION_KEY_FILE: key };
-    const cluster = await started(args, env);
+    const cluster = await started(layout, env);
     await eventually(
       'the upgrade is complete',
       async () => (await cluster.status()).feature_level === FEATURE_LEVEL,
@@ -130,14 +131,14 @@ test(
     const script = `if(process.env.KVSTORE_NODE_ID==='node-3')process.env.KVSTORE_ENCRYPTION_KEY_FILE=${JSON.stringify(other)}`;
     // The cluster first starts without keys, because new members with different keys would refuse
     // each other.
-    const plain = await started(['--layout', 'nodes'], {});
+    const plain = await started('nodes', {});
     // Large values need a raised feature level, which the sessions of stopped gateways would delay.
     await eventually(
       'the feature level has risen',
       async () => (await plain.status()).feature_level === FEATURE_LEVEL,
     );
     await plain.stop();
-    const cluster = await started(['--layout', 'nodes'], {
+    const cluster = await started('nodes', {
       KVSTORE_ENCRYPTION_KEY_FILE: key,
       NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(script).replaceAll("'", '%27')}`,
     });

@@ -55,7 +55,7 @@ async function clusterWithWriters(env: Readonly<Record<string, string>>) {
   const dataDir = join(directory.path, 'data');
   const cluster = await Cluster.start({
     dataDir,
-    args: ['--layout', 'nodes'],
+    layout: 'nodes',
     env: { ...OFTEN, ...env },
   });
   await cluster.untilEqual();
@@ -185,11 +185,11 @@ withVault(
 
 withVault.each(EACH_LAYOUT)(
   'data keys that Vault no longer decrypts raise the alarm until a reseal (layout %s)',
-  async (_layout, args) => {
+  async (layout) => {
     const vault = await startVault();
     const options = {
       dataDir: join(directory.path, 'data'),
-      args,
+      layout,
       env: { ...OFTEN, ...vault.variables },
     };
     const cluster = await Cluster.start(options);

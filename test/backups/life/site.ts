@@ -160,7 +160,7 @@ export class BackupSite {
 /** Reads a metric from the first node that has it. */
 export async function metric(nodes: readonly Node[], name: string): Promise<number | undefined> {
   for (const { process } of nodes) {
-    const page = await (await fetch(process.metrics)).text();
+    const page = await process.metricsPage();
     const value = new RegExp(`^kvstore_backup_${name}(?:\\{.*\\})? (\\S+)$`, 'm').exec(page)?.[1];
     if (value !== undefined) return Number(value);
   }

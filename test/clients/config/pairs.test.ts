@@ -4,7 +4,7 @@ import { eventually, TcpProxy } from '@kvstore/testing';
 import { z } from 'zod';
 import { HOUR_MS, shiftClocks } from '../../faults/inject/clocks.ts';
 import { preloaded } from '../../faults/preloaded/preloaded.ts';
-import { Cluster, LAYOUTS } from '../../support/cluster.ts';
+import { Cluster } from '../../support/cluster.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { collectReports } from './reports.ts';
 
@@ -17,7 +17,7 @@ test(
   async () => {
     const cluster = await Cluster.start({
       dataDir: directory.path,
-      args: LAYOUTS.services,
+      layout: 'services',
       env: preloaded(directory.path, 'clock'),
     });
     await using clients = new AsyncDisposableStack();

@@ -163,7 +163,7 @@ longTest()(
       });
       return answer['warning'];
     };
-    const metricsOf = async (node: Member): Promise<string> => (await fetch(node.metrics)).text();
+    const metricsOf = async (node: Member): Promise<string> => node.metricsPage();
     const first = await start('a', ...place);
     const third = await start('c', '--join', first.rest);
     await untilVoters(third, 2);

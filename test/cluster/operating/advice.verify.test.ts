@@ -65,9 +65,9 @@ test('the advised size of the cache ends the misses, and the finding', async () 
   await node.stop();
 });
 
-test.each(EACH_LAYOUT)('in the layout %s, each node is tuned and advised', async (_, args) => {
+test.each(EACH_LAYOUT)('in the layout %s, each node is tuned and advised', async (layout) => {
   const env = { KVSTORE_TUNING: 'auto', KVSTORE_MEMORY_LIMIT: '100MB' };
-  const cluster = await Cluster.start({ dataDir: directory.path, args, env });
+  const cluster = await Cluster.start({ dataDir: directory.path, layout, env });
   const endpoint = cluster.http[0] as string;
   const kv = new KvClient(endpoint);
   const nodes = ['node-1', 'node-2', 'node-3'];

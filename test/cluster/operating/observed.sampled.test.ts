@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { KvClient } from '@kvstore/client';
 import { eventually, longTest, some } from '@kvstore/testing';
-import { Cluster, killLeftoverClusters, LAYOUTS } from '../../support/cluster.ts';
+import { Cluster, killLeftoverClusters } from '../../support/cluster.ts';
 import { killLeftovers, Member } from '../../support/member.ts';
 import {
   type ReceivedSpan,
@@ -43,9 +43,9 @@ describe.each(some(['one node', 'services', 'nodes'] as const, 1))('%s', (layout
     if (layout === 'one node') {
       const node = await Member.start({ dataDir, env });
       gateway = node.rest;
-      metrics = async () => (await fetch(node.metrics)).text();
+      metrics = () => node.metricsPage();
     } else {
-      const cluster = await Cluster.start({ dataDir, env, args: LAYOUTS[layout] });
+      const cluster = await Cluster.start({ dataDir, env, layout });
       gateway = cluster.http[0]!;
       metrics = () => cluster.metrics(cluster.processWith('storage-1'));
     }
@@ -171,7 +171,7 @@ longTest()(
       await eventually('the log tells', () =>
         node.output.includes(`spans do not reach ${receiver.url}`),
       );
-      expect(await (await fetch(node.metrics)).text()).toMatch(/spans_lost_total\{.*\} [1-9]/);
+      expect(await node.metricsPage()).toMatch(/spans_lost_total\{.*\} [1-9]/);
       expect(await node.stop()).toBe(0);
       expect(node.output).not.toContain('hidden');
     } finally {

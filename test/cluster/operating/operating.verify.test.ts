@@ -2,28 +2,21 @@
  * Every command of docs/reference/operating.md, word for word and in its order. Only the ports are
  * replaced, by free ones.
  */
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { eventually } from '@kvstore/testing';
 import type { ClusterFile } from '../../support/cluster.ts';
 import { root } from '../../support/member.ts';
 import { OFFLINE_AWS } from '../../support/offline-aws.ts';
+import { Program } from '../../support/program.ts';
 import { blocksOf } from '../../support/quick-start.ts';
-import { temporaryDirectory } from '../../support/temporary-directory.ts';
+import { directoryForEachTest } from '../../support/test-directory.ts';
 
-const directory = temporaryDirectory();
-const cwd = directory.path;
-let cluster: ChildProcess | undefined;
-
-afterAll(async () => {
-  if (cluster?.exitCode === null && cluster.kill('SIGTERM')) await once(cluster, 'exit');
-  directory.remove();
-});
+const directory = directoryForEachTest();
 
 test('the first half hour', async () => {
+  const cwd = directory.path;
   const [start, ...steps] = blocksOf(
     readFileSync(join(root, 'docs/reference/operating.md'), 'utf8'),
   );
@@ -37,15 +30,8 @@ test('the first half hour', async () => {
   };
   const ports = ['http', 'grpc', 'metrics', 'nats'].map((name) => `--${name}-port 0`).join(' ');
   const script = start!.code.replace(/kvstore cluster$/m, `exec $& ${ports}`);
-  cluster = spawn('bash', ['-ec', script], { cwd, env });
-  let printed = '';
-  for (const stream of [cluster.stdout, cluster.stderr]) {
-    stream?.on('data', (chunk: Buffer) => (printed += chunk.toString()));
-  }
-  await eventually(
-    () => printed,
-    () => printed.includes('is ready'),
-  );
+  await using cluster = new Program(['bash', '-ec', script], { cwd, env });
+  await cluster.untilPrinted('is ready');
   const { gateways } = JSON.parse(
     readFileSync(join(cwd, 'data/cluster.json'), 'utf8'),
   ) as ClusterFile;

@@ -100,7 +100,7 @@ longTest()(
     });
     await fetch(node.url('a'));
     await eventually('the loss is logged', () => node.output.includes('spans do not reach'));
-    expect(await (await fetch(node.metrics)).text()).toMatch(/spans_lost_total\{.*\} 1$/m);
+    expect(await node.metricsPage()).toMatch(/spans_lost_total\{.*\} 1$/m);
     expect(node.output).toContain('maxExportBatchSize');
   },
 );
@@ -118,7 +118,7 @@ longTest()('spans that the receiver rejects count as lost', async () => {
   const node = await startNode({ OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json' });
   await fetch(node.url('a'));
   await eventually('the loss is logged', () => node.output.includes('spans do not reach'));
-  expect(await (await fetch(node.metrics)).text()).toMatch(/spans_lost_total\{.*\} [1-9]$/m);
+  expect(await node.metricsPage()).toMatch(/spans_lost_total\{.*\} [1-9]$/m);
 });
 
 longTest()('headers that may be meant for an overridden endpoint get a warning', async () => {

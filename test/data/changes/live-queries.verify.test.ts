@@ -39,12 +39,13 @@ async function run(cluster: Cluster, command: string): Promise<string> {
 
 test.each(eachLayout({ inCi: 'nodes' }))(
   `%s, SEED=${SEED}: at every revision, the view of a live query equals the index query`,
-  async (_layout, flags) => {
+  async (layout) => {
     const backups = join(directory.path, 'backups');
     mkdirSync(backups);
     const cluster = await Cluster.start({
       dataDir: join(directory.path, 'data'),
-      args: ['--no-restart', ...flags],
+      layout,
+      args: ['--no-restart'],
       env: { ...preloaded(directory.path, 'clock'), KVSTORE_BACKUP_FOLDER: backups },
     });
     await using kv = new KvClient(cluster.http, { timeout: '60s' });

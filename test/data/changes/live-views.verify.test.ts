@@ -112,11 +112,12 @@ async function longOutage(cluster: Cluster): Promise<void> {
 
 test.each(EACH_LAYOUT)(
   `%s, SEED=${SEED}: every view ends equal to the store, and resuming delivers each change once`,
-  async (_layout, flags) => {
+  async (layout) => {
     const dice = new Dice(SEED);
     const cluster = await Cluster.start({
       dataDir: join(directory.path, 'data'),
-      args: ['--no-restart', ...flags],
+      layout,
+      args: ['--no-restart'],
       env: preloaded(directory.path, 'clock'),
     });
     const writer = new ViewedKeysWriter(cluster, dice.below(2 ** 30));

@@ -8,7 +8,7 @@ import { directoryForEachTest } from '../../support/test-directory.ts';
 const LONG_MS = 900_000;
 const directory = directoryForEachTest();
 
-describe.each(EACH_LAYOUT)('in the layout %s', (_, layout) => {
+describe.each(EACH_LAYOUT)('in the layout %s', (layout) => {
   test(
     'JetStream gets every change, first deliveries in order',
     async () => expectEveryChangeDespiteKills(directory.path, layout, await jetstreamReceiver()),

@@ -141,7 +141,7 @@ test('a nats-server on an empty disk is a gap, and a purged stream is none', asy
   await put('new', 1);
   await untilResynced('resync', 21);
   await untilShown('stop', /"lost".*created again/);
-  expect(await (await fetch(node.metrics)).text()).toMatch(/sink_lost{.*sink="stop".*} 1/);
+  expect(await node.metricsPage()).toMatch(/sink_lost{.*sink="stop".*} 1/);
   expect((await sink('resume', 'stop')).output).toContain('--resync');
   await sink('resume', 'stop', '--resync');
   await untilResynced('stop', 21);

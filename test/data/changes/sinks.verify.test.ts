@@ -8,7 +8,7 @@ const directory = directoryForEachTest();
 
 test.each(eachLayout({ inCi: 'nodes' }))(
   'in the layout %s a webhook gets every change, first deliveries in order',
-  async (_, layout) => {
+  async (layout) => {
     const receiver = await webhookReceiver(directory.path);
     await expectEveryChangeDespiteKills(directory.path, layout, receiver);
   },

@@ -13,9 +13,9 @@ const directory = directoryForEachTest();
 
 test.each(EACH_LAYOUT)(
   '%s: every watcher receives exactly the history, through a dozen kills',
-  async (_layout, flags) => {
-    const args = ['--no-restart', ...flags];
-    const cluster = await Cluster.start({ dataDir: directory.path, args });
+  async (layout) => {
+    const args = ['--no-restart'];
+    const cluster = await Cluster.start({ dataDir: directory.path, layout, args });
     const prefixes = Array.from({ length: 1_000 }, (_, i) => `p${i}/`);
     const watchers = new Watchers(cluster);
     await watchers.add('grpc', [...prefixes, ...Array.from({ length: 10 }, () => '')]);

@@ -1,5 +1,5 @@
 /** Tests GraphQL with the examples of its manual. */
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { codegenScalars } from '@kvstore/client/graphql';
@@ -14,6 +14,7 @@ import {
 } from 'graphql';
 import { createClient } from 'graphql-ws';
 import { root } from '../../support/member.ts';
+import { Program } from '../../support/program.ts';
 import { codeOf } from '../../support/quick-start.ts';
 import type { Store } from '../../support/store.ts';
 
@@ -49,19 +50,14 @@ export function testGraphql(store: Store): void {
 
   test('the watch program of the manual runs in Node', async () => {
     const program = onThisStore(codeOf(MANUAL, 'Watch', 'js'));
-    const watcher = spawn(process.execPath, ['--input-type=module', '--eval', program], {
-      cwd: root,
+    await using watcher = new Program(
+      [process.execPath, '--input-type=module', '--eval', program],
+      { cwd: root, stdio: ['ignore', 'pipe', 'ignore'] },
+    );
+    await eventually('a change is printed', async () => {
+      await fetch(`${store.rest}/api/v1/keys/users/3`, { method: 'PUT', body: 'Grace' });
+      return watcher.output.startsWith('PUT users/3 Grace\n');
     });
-    let printed = '';
-    watcher.stdout.on('data', (text: Buffer) => (printed += text.toString()));
-    try {
-      await eventually('a change is printed', async () => {
-        await fetch(`${store.rest}/api/v1/keys/users/3`, { method: 'PUT', body: 'Grace' });
-        return printed.startsWith('PUT users/3 Grace\n');
-      });
-    } finally {
-      watcher.kill();
-    }
   });
 
   test('the page for browsers is served, and metrics count the requests', async () => {

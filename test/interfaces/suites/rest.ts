@@ -1,6 +1,7 @@
 /** Tests REST with the examples of its manual. */
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { eventually } from '@kvstore/testing';
+import { Program } from '../../support/program.ts';
 import { codeOf } from '../../support/quick-start.ts';
 import type { Store } from '../../support/store.ts';
 
@@ -63,17 +64,16 @@ export function testRest(store: Store): void {
     // Uses Node's own EventSource, which needs a flag, instead of the package that users install.
     const program = onThisStore(codeOf(page, heading, 'js')).replace(/^import .*/, '');
     const words = ['--experimental-eventsource', '--input-type=module', '--eval', program];
-    const watcher = spawn(process.execPath, words);
-    let printed = '';
-    watcher.stdout.on('data', (text: Buffer) => (printed += text.toString()));
-    try {
-      await eventually('a change is printed', async () => {
-        await fetch(`${store.rest}/api/v1/keys/${key}`, { method: 'PUT', body: 'Grace' });
-        return printed.startsWith('all keys follow\n') && printed.includes(`put ${key} Grace\n`);
-      });
-    } finally {
-      watcher.kill();
-    }
+    await using watcher = new Program([process.execPath, ...words], {
+      stdio: ['ignore', 'pipe', 'ignore'],
+    });
+    await eventually('a change is printed', async () => {
+      await fetch(`${store.rest}/api/v1/keys/${key}`, { method: 'PUT', body: 'Grace' });
+      return (
+        watcher.output.startsWith('all keys follow\n') &&
+        watcher.output.includes(`put ${key} Grace\n`)
+      );
+    });
   });
 
   test("the manual's watch shows what has been written", () => {

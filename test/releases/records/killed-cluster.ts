@@ -9,7 +9,7 @@ import { DEFINITIONS_LEVEL } from '@kvstore/state-machine';
 import { assert } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
 import { SystemState } from '../../../libs/model/state-machine/src/system-state.ts';
-import { Cluster, type Layout, LAYOUTS } from '../../support/cluster.ts';
+import { Cluster, type Layout } from '../../support/cluster.ts';
 import { openStoppedStorage } from '../../support/stored/stopped-storage.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { Loops } from '../../support/workloads/loops.ts';
@@ -64,7 +64,8 @@ export async function recordKilledCluster(
   const cluster = await Cluster.start({
     dataDir,
     main: supervisor,
-    args: [...LAYOUTS[layout], '--no-restart'],
+    layout,
+    args: ['--no-restart'],
     env: clusterSettings(folder, level),
   });
   const [rest = ''] = cluster.http;

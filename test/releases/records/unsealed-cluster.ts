@@ -1,5 +1,5 @@
 /** A stopped cluster without a key and without backups, whose logs, segments and archive have the markers in plain text. */
-import { Cluster, type Layout, LAYOUTS } from '../../support/cluster.ts';
+import { Cluster, type Layout } from '../../support/cluster.ts';
 import { writeMarkers } from '../../support/stored/encrypted-data.ts';
 import { untilFeatureLevel } from './every-feature.ts';
 import { type ReleasedCluster, removeRunFiles } from './killed-cluster.ts';
@@ -13,8 +13,7 @@ export async function recordUnsealedCluster(
   layout: Layout,
   dataDir: string,
 ): Promise<{ readonly timeMs: number }> {
-  const args = LAYOUTS[layout];
-  const cluster = await Cluster.start({ dataDir, args, env: FLUSHES, main: supervisor });
+  const cluster = await Cluster.start({ dataDir, layout, env: FLUSHES, main: supervisor });
   const [rest = ''] = cluster.http;
   await untilFeatureLevel(rest, level);
   for (const round of ROUNDS) await writeMarkers(rest, round);

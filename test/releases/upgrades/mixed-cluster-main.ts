@@ -1,5 +1,5 @@
 /**
- * `npm run cluster` with a separate build for each process, used by `MixedCluster`. The file
+ * `npm run cluster` with a separate build for each process, used by `mixed-cluster.ts`. The file
  * `builds/<process>` in the data directory names the build's folder, with `builds/default` as the
  * fallback.
  */

@@ -46,7 +46,7 @@ async function upgradeUnderLoad(cluster: Cluster): Promise<readonly string[]> {
 test('from another build of nodes: the upgrade waits for a healthy cluster, and a second run does nothing', async () => {
   const cluster = await Cluster.start({
     dataDir: join(directory.path, 'nodes'),
-    args: ['--layout', 'nodes'],
+    layout: 'nodes',
     main: anotherBuild(),
   });
   await cluster.command('stop', 'node-3');

@@ -8,7 +8,7 @@ import type { Cluster } from '../../support/cluster.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { Writers } from '../../support/workloads/writers.ts';
 import { NEWEST_LEVEL } from '../fixtures.ts';
-import { MixedCluster } from './mixed-cluster.ts';
+import { expectEqualStates, replace, startReleased, upgradeStatus } from './mixed-cluster.ts';
 
 const SESSION_MS = 60_000;
 const CLIENTS = 6;
@@ -17,19 +17,17 @@ const MEMBERS = [1, 2, 3].flatMap((number) => [`consensus-${number}`, `storage-$
 const GATEWAYS = ['gateway-1', 'gateway-2'];
 
 const directory = directoryForEachTest();
-let mixed: MixedCluster;
 let cluster: Cluster;
 
 beforeEach(async () => {
-  mixed = await MixedCluster.start(directory.path);
-  ({ cluster } = mixed);
+  cluster = await startReleased(directory.path);
 });
 
 async function untilRaised(): Promise<void> {
   const isRaised = async (): Promise<boolean> =>
-    (await mixed.upgrade()).feature_level === FEATURE_LEVEL;
+    (await upgradeStatus(cluster)).feature_level === FEATURE_LEVEL;
   await eventually('the level rises', isRaised, SESSION_MS + 30_000);
-  expect((await mixed.upgrade()).upgrade_pending).toEqual([]);
+  expect((await upgradeStatus(cluster)).upgrade_pending).toEqual([]);
   for (const gateway of cluster.http) {
     expect((await fetch(`${gateway}/api/v1/keys`)).status).toBe(200);
   }
@@ -41,10 +39,10 @@ test.each([
 ])('%s: nothing is lost or applied twice, and the level rises in the end', async (_, order) => {
   const writers = new Writers(cluster.http, { count: CLIENTS });
   for (const [place, name] of order.entries()) {
-    await mixed.replace('current', name);
+    await replace(cluster, 'current', name);
     await cluster.untilReady();
     if (place === order.length - 1 || !order.slice(0, place + 1).includes('gateway-1')) continue;
-    const { feature_level: level, upgrade_pending: pending } = await mixed.upgrade();
+    const { feature_level: level, upgrade_pending: pending } = await upgradeStatus(cluster);
     expect({ level, isComplete: pending.length === 0 }).toEqual({
       level: NEWEST_LEVEL,
       isComplete: false,
@@ -54,7 +52,7 @@ test.each([
   await writers.stop();
   cluster.expectAllRun();
   cluster.expectNothingForbidden();
-  expect(await mixed.expectEqualStates()).toMatchObject({
+  expect(await expectEqualStates(cluster)).toMatchObject({
     featureLevel: FEATURE_LEVEL,
     keys: CLIENTS,
   });
@@ -66,22 +64,22 @@ test('half of the cluster is upgraded, rolled back and upgraded again, with kill
   for (const build of ['current', 'released', 'current'] as const) {
     for (const name of half) {
       await cluster.kill(name);
-      await mixed.replace(build, name);
+      await replace(cluster, build, name);
       await cluster.untilReady();
     }
     await cluster.untilEqual();
   }
   const rest = [...MEMBERS, ...GATEWAYS].filter((name) => !half.includes(name));
-  await mixed.replace('current', ...rest);
+  await replace(cluster, 'current', ...rest);
   await cluster.untilReady();
   await untilRaised();
 
-  await mixed.replace('released', 'storage-3');
+  await replace(cluster, 'released', 'storage-3');
   await eventually('it refuses to start', () => cluster.member('storage-3').state === 'exited');
   expect(cluster.log('storage-3')).toContain('(DATA_DIR_OF_NEWER_VERSION)');
-  await mixed.replace('current', 'storage-3');
+  await replace(cluster, 'current', 'storage-3');
   await writers.stop();
-  expect(await mixed.expectEqualStates()).toMatchObject({
+  expect(await expectEqualStates(cluster)).toMatchObject({
     featureLevel: FEATURE_LEVEL,
     keys: CLIENTS,
   });

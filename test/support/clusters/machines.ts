@@ -2,14 +2,14 @@
  * The cluster of docs/reference/several-machines.md: what `kvstore configure` writes, started as the units of deploy/systemd do.
  * Each machine is a folder with a loopback address of its own. Linux answers on all of 127.0.0.0/8.
  */
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { spawnSync } from 'node:child_process';
 import { mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, needsNatsServer } from '@kvstore/testing';
 import { planPorts } from '../../../apps/supervisor/src/cluster/port-plan.ts';
 import { CLI_MAIN } from '../command-line.ts';
 import { root } from '../member.ts';
+import { Program } from '../program.ts';
 
 const PROGRAM = '/opt/kvstore/node_modules/.bin/kvstore';
 const PLACE = '/etc/kvstore/';
@@ -28,7 +28,7 @@ interface Ports {
 export class Machines {
   readonly #folder: string;
   readonly #ports: Ports;
-  readonly #running = new Map<string, ChildProcess>();
+  readonly #running = new Map<string, Program>();
 
   private constructor(folder: string, ports: Ports) {
     this.#folder = folder;
@@ -85,13 +85,7 @@ export class Machines {
   }
 
   async stop(address: string, app: App, signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
-    const name = `${address} ${app}`;
-    const child = this.#running.get(name) as ChildProcess;
-    this.#running.delete(name);
-    if (child.exitCode !== null || child.signalCode !== null) return;
-    const exit = once(child, 'exit');
-    child.kill(signal);
-    await exit;
+    await this.#running.get(`${address} ${app}`)!.stop(signal);
   }
 
   /** Stops all services, like `systemctl stop` on every machine. */
@@ -120,7 +114,7 @@ export class Machines {
       : commandOf('kvstore@.service', app);
     expect(program).toBe(isNats ? 'nats-server' : PROGRAM);
     const own = isNats ? [needsNatsServer()] : [process.execPath, CLI_MAIN];
-    const child = spawn(own[0]!, [...own.slice(1), ...words], {
+    const child = new Program([...own, ...words], {
       cwd: isNats ? data : machine,
       env: {
         KVSTORE_DATA_DIR: data,

@@ -1,12 +1,13 @@
 /** rsyslog for tests: one process on free ports of 127.0.0.1. Tests that need it skip themselves without `rsyslogd` in `PATH`. */
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { eventually, freeUdpPort } from '@kvstore/testing';
+import { freeUdpPort } from '@kvstore/testing';
 import { anyFreePorts } from '../../../apps/supervisor/src/cluster/port-plan.ts';
 import { Authority } from '../certificates.ts';
+import { Program } from '../program.ts';
 
 export const hasRsyslog = spawnSync('rsyslogd', ['-v']).error === undefined;
 
@@ -41,18 +42,9 @@ export async function startRsyslog(folder: string, clientName?: string) {
     ${input('tls', 'imtcp', tls, `streamDriver.name="ossl" streamDriver.mode="1" streamDriver.authMode="${authMode}"`)}
     `,
   );
-  const child = spawn(copyOfRsyslogd(folder), [
-    '-n',
-    '-f',
-    config,
-    '-i',
-    join(folder, 'rsyslog.pid'),
-  ]);
-  let output = '';
-  child.stderr.on('data', (chunk: Buffer) => (output += chunk.toString()));
-  const stop = async (): Promise<void> => {
-    if (child.exitCode === null && child.kill('SIGKILL')) await once(child, 'exit');
-  };
+  const pidFile = join(folder, 'rsyslog.pid');
+  const rsyslogd = new Program([copyOfRsyslogd(folder), '-n', '-f', config, '-i', pidFile]);
+  const stop = (): Promise<void> => rsyslogd.kill();
   const accepts = async (): Promise<boolean> => {
     const socket = connect(tls, '127.0.0.1');
     return once(socket, 'connect').then(
@@ -60,7 +52,7 @@ export async function startRsyslog(folder: string, clientName?: string) {
       () => false,
     );
   };
-  await eventually(() => `rsyslogd listens: ${output}`, accepts).catch(async (error: unknown) => {
+  await rsyslogd.until('rsyslogd listens', accepts).catch(async (error: unknown) => {
     await stop();
     throw error;
   });

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
-import { Cluster } from '../cluster.ts';
+import { Cluster, type Layout } from '../cluster.ts';
 import type { Receiver } from '../peers/sink-receiver.ts';
 import { Loops } from './loops.ts';
 
@@ -25,17 +25,18 @@ const WRITERS = 16;
 const ANN = { username: 'ann', password: 'correct horse battery' };
 const WAIT_MS = 120_000;
 
-/** `layout` holds the flags of a cluster layout. The receiver is closed at the end. */
+/** The receiver is closed at the end. */
 export async function expectEveryChangeDespiteKills(
   folder: string,
-  layout: readonly string[],
+  layout: Layout,
   receiver: Receiver,
 ): Promise<void> {
   const [dataDir, keyFile] = [join(folder, 'data'), join(folder, 'master.key')];
   writeFileSync(keyFile, randomBytes(32));
   const cluster = Cluster.launch({
     dataDir,
-    args: [...layout, '--tls', '--no-restart'],
+    layout,
+    args: ['--tls', '--no-restart'],
     env: {
       KVSTORE_ENCRYPTION_KEY_FILE: keyFile,
       KVSTORE_SINK_DESTINATIONS: JSON.stringify([{ name: 'out', ...receiver.destination }]),
