@@ -20,7 +20,7 @@ import { copyAddons } from '../apps/supervisor/src/kept-build/copy-build.ts';
 import { bundleOptions, MODULES } from './bundle-options.mjs';
 import { withCoverage } from './coverage/bundles.mjs';
 import { IS_COVERAGE_RUN } from './coverage/compiled-code.mjs';
-import { pagePackages, writePageFiles } from './page-files.mjs';
+import { writePageFiles } from './page-files.mjs';
 import { indexFiles } from './transform/direct-imports.ts';
 
 // esbuild is a Go program: with fewer garbage collections it needs less time and more memory.
@@ -59,9 +59,8 @@ export async function buildPackage(root) {
   const scratch = mkdtempSync(join(root, 'dist/building-'));
   try {
     const out = join(scratch, 'package');
-    const [metafiles, prebuilt] = await Promise.all([
+    const [metafiles, pages] = await Promise.all([
       Promise.all(bundleOptions(root).map((each) => bundle(root, out, each))),
-      pagePackages(root),
       writePageFiles(root, join(out, 'dist/console')),
     ]);
     const copied = FILES.flatMap((path) => filesAt(root, path));
@@ -71,7 +70,7 @@ export async function buildPackage(root) {
     // For the container image. npm does not pack them, but installs those of the user's platform.
     copyAddons(join(root, 'package.json'), out);
     writeFileSync(join(out, 'package.json'), JSON.stringify({ type: 'module' }));
-    writeFileSync(join(out, 'licences.txt'), licences(root, metafiles, prebuilt));
+    writeFileSync(join(out, 'licences.txt'), licences(root, [...metafiles, pages]));
     publish(out, join(root, 'dist'));
     // For the test of what each thread loads.
     writeFileSync(join(root, 'dist/chunks.json'), JSON.stringify(packagesByChunk(metafiles[0])));
@@ -157,13 +156,14 @@ function filesAt(root, path) {
 }
 
 /** Every licence asks for its text beside what it covers. */
-function licences(root, metafiles, prebuilt) {
+function licences(root, metafiles) {
   const read = (path) => readFileSync(join(root, path), 'utf8');
   const outputs = metafiles.flatMap((metafile) => Object.values(metafile.outputs));
   const modules = outputs.flatMap(({ inputs }) => Object.keys(inputs));
   const folders = new Set([
     ...modules.flatMap((path) => PACKAGE.exec(path)?.[0] ?? []),
-    ...prebuilt,
+    // Swagger UI lists what it has bundled in a file of its own.
+    'node_modules/swagger-ui-dist',
   ]);
   const sections = [...folders].sort().map((folder) => {
     const manifest = JSON.parse(read(`${folder}/package.json`));

@@ -10,7 +10,6 @@
  *   4. Classes and functions may be renamed (`Foo2`, `_Foo`), except in the modules that match `NEEDS_NAMES`.
  */
 import { appendFileSync, readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { basename, dirname, join, relative } from 'node:path';
 import { transform } from 'esbuild';
 import { sourceTransform } from './transform/source-transform.ts';
@@ -68,7 +67,6 @@ export const bundleOptions = (root) => [
       adaptModules(root),
       lazyBuiltins(/^(node:)?https?$/),
       TELEMETRY_AS_COMMON_JS,
-      graphqlAsModules(root),
       WITHOUT_UNUSED,
       namedExports(root),
     ],
@@ -125,7 +123,7 @@ export const FOR_NODE = {
   minifyWhitespace: true,
   minifySyntax: true,
   external: EXTERNAL,
-  // Otherwise graphql-js looks for a second copy of itself in every check of a type.
+  // Packages leave out their checks for development.
   define: { 'process.env.NODE_ENV': '"production"' },
   // Every chunk is two folders below the root of the package.
   banner: {
@@ -226,20 +224,6 @@ const TELEMETRY_AS_COMMON_JS = {
         : undefined,
     ),
 };
-
-/**
- * Why: as CommonJS, graphql-js is bundled whole, and each use of one of its exports passes through several getters.
- * All importers get the same files, because its classes are recognized by `instanceof`.
- * @type {(root: string) => import('esbuild').Plugin}
- */
-const graphqlAsModules = (root) => ({
-  name: 'graphql-as-modules',
-  setup: (bundler) =>
-    bundler.onResolve({ filter: /^graphql(\/|$)/ }, ({ path }) => {
-      const file = createRequire(join(root, 'package.json')).resolve(path);
-      return { path: file.replace(/\.js$/, '.mjs'), sideEffects: false };
-    }),
-});
 
 /**
  * What packages load at once for features that we do not use: what is imported, and by which module. Each would cost a process

@@ -2,10 +2,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import type { Profiler } from 'node:inspector';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { mergeScriptCovs, type ProcessCov, type ScriptCov } from '@bcoe/v8-coverage';
+import { mergeScriptCovs } from '@bcoe/v8-coverage';
 import { ROOT } from '../suites/suites.ts';
 
 /** Each thread writes megabytes, so the files are collected while the command runs. */
@@ -16,7 +17,7 @@ const ROOT_URL = pathToFileURL(join(ROOT, '/')).href;
 export interface Recording {
   readonly exitCode: number;
   /** The scripts of this checkout that were loaded. */
-  readonly scripts: readonly ScriptCov[];
+  readonly scripts: readonly Profiler.ScriptCoverage[];
 }
 
 export async function record(program: string, args: readonly string[]): Promise<Recording> {
@@ -27,7 +28,7 @@ export async function record(program: string, args: readonly string[]): Promise<
     NODE_V8_COVERAGE: folder,
     NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --require ${FLUSHER}`,
   };
-  const scripts = new Map<string, ScriptCov>();
+  const scripts = new Map<string, Profiler.ScriptCoverage>();
   const timer = setInterval(() => collect(folder, scripts), COLLECT_INTERVAL_MS);
   // Ctrl-C reaches the command too. What it has covered until then is still reported.
   const outliveInterrupt = () => undefined;
@@ -44,7 +45,7 @@ export async function record(program: string, args: readonly string[]): Promise<
   }
 }
 
-function collect(folder: string, scripts: Map<string, ScriptCov>): void {
+function collect(folder: string, scripts: Map<string, Profiler.ScriptCoverage>): void {
   for (const name of globSync('*.json', { cwd: folder })) {
     const counts = readIfComplete(join(folder, name));
     if (counts === undefined) continue;
@@ -59,9 +60,9 @@ function collect(folder: string, scripts: Map<string, ScriptCov>): void {
 }
 
 /** A file is incomplete while its thread writes it. */
-function readIfComplete(file: string): ProcessCov | undefined {
+function readIfComplete(file: string): Profiler.TakePreciseCoverageReturnType | undefined {
   try {
-    return JSON.parse(readFileSync(file, 'utf8')) as ProcessCov;
+    return JSON.parse(readFileSync(file, 'utf8')) as Profiler.TakePreciseCoverageReturnType;
   } catch (error) {
     if (error instanceof SyntaxError) return undefined;
     throw error;

@@ -4,9 +4,9 @@
  * Counts of characters can be added up across those forms, whose statements differ.
  */
 import { existsSync, readFileSync } from 'node:fs';
+import type { Profiler } from 'node:inspector';
 import { dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { ScriptCov } from '@bcoe/v8-coverage';
 import { decodedMappings, TraceMap } from '@jridgewell/trace-mapping';
 
 export interface Source {
@@ -25,7 +25,10 @@ export function readSource(path: string): Source {
   return { path, text, lineStarts, counts: new Float64Array(text.length) };
 }
 
-export function addCounts(sources: readonly Source[], scripts: readonly ScriptCov[]): void {
+export function addCounts(
+  sources: readonly Source[],
+  scripts: readonly Profiler.ScriptCoverage[],
+): void {
   const byPath = new Map(sources.map((source) => [source.path, source]));
   for (const script of scripts) {
     const path = fileURLToPath(script.url);
@@ -45,7 +48,7 @@ function add({ counts }: Source, offset: number, count: number): void {
 }
 
 /** V8's ranges are nested, and the innermost one applies. */
-function countScript({ url, functions }: ScriptCov): Source {
+function countScript({ url, functions }: Profiler.ScriptCoverage): Source {
   const script = readSource(fileURLToPath(url));
   const outermostFirst = functions
     .flatMap(({ ranges }) => ranges)

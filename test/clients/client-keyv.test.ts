@@ -5,8 +5,8 @@ import { KvClient } from '@kvstore/client';
 import { KeyvKvStore } from '@kvstore/client/keyv';
 import { eventually } from '@kvstore/testing';
 import { createCache } from 'cache-manager';
-import { Keyv as Keyv5 } from 'keyv';
-import { Keyv as Keyv6 } from 'keyv6';
+import { Keyv as Keyv6 } from 'keyv';
+import { Keyv as Keyv5 } from 'keyv5';
 import { storeForTests } from '../support/store.ts';
 
 const node = storeForTests('npm start');
@@ -150,7 +150,7 @@ test('keyv 5 without its key prefix is refused, unless it has no namespace', asy
 });
 
 test('cache-manager keeps its values in the store', async () => {
-  const cache = createCache({ stores: [new Keyv5({ store: store(), namespace: 'cache' })] });
+  const cache = createCache({ stores: [new Keyv6({ store: store(), namespace: 'cache' })] });
   const compute = jest.fn(() => Promise.resolve({ sum: 3 }));
   expect(await cache.wrap('sum', compute, 60_000)).toEqual({ sum: 3 });
   expect(await cache.wrap('sum', compute, 60_000)).toEqual({ sum: 3 });

@@ -74,6 +74,10 @@ test.each([
   ],
   ['an empty document', '{"query": ""}', /Unexpected <EOF>/],
   ['only a fragment', '{"query": "fragment a on Query { __typename }"}', /./],
+  ['an empty selection', '{"query": "{ status { } }"}', /Syntax Error: Expected Name/],
+  ['@defer', '{"query": "mutation { ... @defer { __typename } }"}', /^Unknown directive "@defer"/],
+  ['@stream', '{"query": "{ keys { nodes @stream { key } } }"}', /^Unknown directive "@stream"/],
+  ['arguments of a fragment', '{"query": "{ ...a(b: 1) }"}', /Syntax Error: Expected Name/],
   ['a schema', '{"query": "type Query { a: Int }"}', /not executable/],
   ['a subscription', '{"query": "subscription { watch { revision } }"}', /subscription/i],
   [
@@ -125,7 +129,7 @@ test.each([
   [
     'two namespaces in one transaction',
     '{"query": "mutation { transaction(input: {operations: [{type: DELETE, key: \\"a\\", namespace: \\"b\\"}]}) { revision } }"}',
-    /"namespace" is not defined by type "OperationInput"/,
+    /"OperationInput" not to include unknown field "namespace"/,
   ],
   [
     'a value that is no base64',
@@ -175,7 +179,9 @@ test('the number of reported errors is limited', async () => {
   );
   expect(errors).toHaveLength(21);
   expect(errors[20]?.message).toBe('There are 70 more errors.');
-  const repeated = await post(JSON.stringify({ query: `{ ${'__typename '.repeat(990)} }` }));
+  const repeated = await post(
+    JSON.stringify({ query: `{ ${'key(key: "a") { key } '.repeat(495)} }` }),
+  );
   expect(repeated.errors[0]?.message).toMatch(/repeats its fields too often/);
 });
 
@@ -185,7 +191,7 @@ test('an error says what is wrong with a long value, and does not repeat it', as
   const { answer, errors } = await post(
     JSON.stringify({ query, variables: { input: { entries } } }),
   );
-  expect(errors[0]?.message).toMatch(/^Variable "\$input" got .*"key" of required type "String!"/s);
+  expect(errors[0]?.message).toMatch(/^Variable "\$input" has .* required field "key"/);
   expect(answer.body.length).toBeLessThan(100_000);
   const twice = `{ key(${'key: "a" '.repeat(5_000)}) { key } }`;
   expect((await post(JSON.stringify({ query: twice }))).errors[0]?.locations).toHaveLength(20);

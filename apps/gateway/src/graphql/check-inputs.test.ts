@@ -49,9 +49,7 @@ function misspellings(type: GraphQLType): [name: string, text: string][] {
 
 test.each(Object.values(mutations))('$name refuses each misspelled member', async (field) => {
   for (const [wrong, input] of misspellings(field.args[0]!.type))
-    expect(await refusalOf(`${field.name}(input: ${input})`)).toContain(
-      `"${wrong}" is not defined`,
-    );
+    expect(await refusalOf(`${field.name}(input: ${input})`)).toContain(`unknown field "${wrong}"`);
 });
 
 const SAMPLES: Readonly<Record<string, string>> = {

@@ -51,7 +51,7 @@ const SCRIPT = `${EXAMPLES_SCRIPT}
   const url = new URL('graphql', document.baseURI).href;
   const login = document.getElementById('login');
   const link = new URLSearchParams(location.search);
-  const root = ReactDOM.createRoot(document.getElementById('graphiql'));
+  const root = libraries.createRoot(document.getElementById('graphiql'));
   const account = document.getElementById('account');
   const problem = document.getElementById('problem');
   const LOST = 'The connection to the gateway was lost. Run the subscription again.';
@@ -79,7 +79,7 @@ const SCRIPT = `${EXAMPLES_SCRIPT}
   }
 
   function fetcherWith(headers) {
-    const fetcher = GraphiQL.createFetcher({
+    const fetcher = libraries.createGraphiQLFetcher({
       url, headers, fetch: (...request) => fetch(...request), enableIncrementalDelivery: false,
       subscriptionUrl: url.replace(/^http/, 'ws'), wsConnectionParams: headers,
     });
@@ -106,7 +106,7 @@ const SCRIPT = `${EXAMPLES_SCRIPT}
 
   /** With a new fetcher, GraphiQL loads the schema again. */
   function show(headers) {
-    root.render(React.createElement(GraphiQL, {
+    root.render(libraries.createElement(libraries.GraphiQL, {
       fetcher: fetcherWith(headers),
       defaultQuery: sessionStorage.examples,
       query: link.get('query') ?? undefined,

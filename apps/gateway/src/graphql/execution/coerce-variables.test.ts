@@ -8,28 +8,33 @@ const coerce = (given: Variables) =>
   coerceVariables(schema, operation!.variableDefinitions!, given);
 const LONG = '€'.repeat(20_000);
 
-test.each([
-  ['small', 'a'],
-  ['large', LONG],
-])('%s variables get their defaults, and required ones must be set', (_size, text) => {
-  expect(coerce({ puts: { text } })).toStrictEqual({ puts: [{ text, ttl: 1 }], n: 2 });
-  expect(() => coerce({ text })).toThrow(AggregateError);
-  expect(() => coerce({ text, puts: null })).toThrow(Error);
+function messagesOf(given: Variables): readonly string[] {
+  try {
+    coerce(given);
+    return [];
+  } catch (error) {
+    return (error as AggregateError).errors.map(({ message }: Error) => message);
+  }
+}
+
+test('variables get their defaults, and required ones must be set', () => {
+  expect(coerce({ puts: { text: 'a' } })).toEqual({ puts: [{ text: 'a', ttl: 1 }], n: 2 });
+  expect(() => coerce({})).toThrow(AggregateError);
+  expect(() => coerce({ puts: null })).toThrow(AggregateError);
 });
 
-test('small variables get all their errors, with suggestions', () => {
-  const suggesting = expect.objectContaining({ message: expect.stringContaining('Did you mean') });
-  expect(() => coerce({ puts: [{ txt: 'a', tl: 1 }] })).toThrow(
-    expect.objectContaining({ errors: [suggesting, suggesting] }),
-  );
+test('variables get all their errors, with suggestions', () => {
+  const suggesting = expect.stringContaining('Did you mean');
+  expect(messagesOf({ puts: [{ txt: 'a', tl: 1 }] })).toEqual([suggesting, suggesting]);
 });
 
 test.each([
   ['a long text', { text: LONG }],
   ['a long name', { [LONG]: 1 }],
   ['many members', Object.fromEntries(Array.from({ length: 5_000 }, (_, n) => [`m${n}`, n]))],
-])('variables with %s get one error, which does not repeat them', (_content, members) => {
-  expect(() => coerce({ puts: [{ txt: 'a', ...members }] })).toThrow(
-    /^Variable "\$puts" got invalid value at "puts\[0\]"; Field "txt" is not defined by type "Put".$/,
-  );
+])('the errors of variables with %s are few, and do not repeat them', (_content, members) => {
+  const messages = messagesOf({ puts: [{ txt: 'a', ...members }] });
+  expect(messages[0]).toMatch(/^Variable "\$puts" has invalid value at \[0\]: .* field "txt"/);
+  expect(messages.length).toBeLessThanOrEqual(51);
+  expect(Math.max(...messages.map(({ length }) => length))).toBeLessThan(500);
 });

@@ -85,7 +85,7 @@ export function parseWithinLimits(text: string): ParsedDocument {
   }
   const source = new Source(text, 'document');
   checkNesting(source);
-  const syntax = parse(source);
+  const syntax = parse(source, { allowEmptySelectionSets: false });
   checkDefinitions(syntax);
   const operations = new DocumentMeasurer(syntax).check();
   return {

@@ -6,12 +6,19 @@
  * run, and for each combination of its `@skip` and `@include` conditions.
  */
 import {
+  DeferStreamDirectiveLabelRule,
+  DeferStreamDirectiveOnRootFieldRule,
+  DeferStreamDirectiveOnValidOperationsRule,
   type DocumentNode,
   getOperationAST,
   GraphQLError,
   type GraphQLSchema,
   Kind,
+  MaxFragmentReuseRule,
   type OperationDefinitionNode,
+  SingleFieldSubscriptionsRule,
+  specifiedRules,
+  StreamDirectiveOnListFieldRule,
   validate,
   visit,
 } from 'graphql';
@@ -32,6 +39,19 @@ const CHARACTER_BYTES = 4;
 const ESCAPE_BYTES = 128;
 const TOKEN_BYTES = 512;
 const PLANNED_FIELD_BYTES = 640;
+
+const OMITTED_RULES = new Set([
+  // The schema has no `@defer` or `@stream`. These rules would give advice on how to use them.
+  DeferStreamDirectiveLabelRule,
+  DeferStreamDirectiveOnRootFieldRule,
+  DeferStreamDirectiveOnValidOperationsRule,
+  StreamDirectiveOnListFieldRule,
+  // `DocumentLimits` bounds the expansion of fragments.
+  MaxFragmentReuseRule,
+  // It forbids `@skip` and `@include` at the root. A subscription checks its plan instead.
+  SingleFieldSubscriptionsRule,
+]);
+const RULES = specifiedRules.filter((rule) => !OMITTED_RULES.has(rule));
 
 export class Document {
   /** Estimated memory. It grows with each plan. */
@@ -59,7 +79,7 @@ export class Document {
     const { syntax, checkComplexity } = parseWithinLimits(text);
     // Check the limits first, because they bound the time that the validation takes.
     checkComplexity(variables);
-    const errors = validate(schema, syntax);
+    const errors = validate(schema, syntax, RULES);
     if (errors.length > 0) throw new AggregateError(errors);
     this.#schema = schema;
     this.#syntax = syntax;

@@ -18,7 +18,13 @@ import {
   locatedError,
   OperationTypeNode,
 } from 'graphql';
-import type { Plan, PlannedField, Shape, Variables } from './plan.ts';
+import {
+  type Plan,
+  type PlannedField,
+  type Shape,
+  type Variables,
+  variableValuesOf,
+} from './plan.ts';
 import { coerceValidArguments } from './valid-inputs.ts';
 
 /** An operation that is ready to run. Its variables are coerced. */
@@ -95,7 +101,7 @@ export function argumentsOf({ definition, info }: PlannedField, variables: Varia
   const node = info.fieldNodes[0] as FieldNode;
   return (
     coerceValidArguments(definition, node, variables) ??
-    getArgumentValues(definition, node, variables)
+    getArgumentValues(definition, node, variableValuesOf(variables))
   );
 }
 
@@ -209,7 +215,8 @@ class Execution {
     if (value instanceof Error) throw value;
     switch (shape.kind) {
       case 'leaf': {
-        const json = value instanceof RawJson ? value.text : leafJson(shape.type.serialize(value));
+        const json =
+          value instanceof RawJson ? value.text : leafJson(shape.type.coerceOutputValue(value));
         this.#meter?.countCharacters(json.length);
         return json;
       }

@@ -10,24 +10,29 @@ import { assert } from '@kvstore/std';
 import {
   type FieldNode,
   type FragmentDefinitionNode,
+  getDirectiveValues,
   getNullableType,
   type GraphQLField,
+  GraphQLIncludeDirective,
   type GraphQLLeafType,
   type GraphQLObjectType,
   type GraphQLOutputType,
   type GraphQLResolveInfo,
   type GraphQLSchema,
+  GraphQLSkipDirective,
   isLeafType,
   isListType,
   isNonNullType,
   isObjectType,
+  Kind,
   type OperationDefinitionNode,
   type OperationTypeNode,
   SchemaMetaFieldDef,
+  type SelectionNode,
   TypeMetaFieldDef,
   TypeNameMetaFieldDef,
+  type VariableValues,
 } from 'graphql';
-import { collectFields, collectSubfields } from 'graphql/execution/collectFields.js';
 
 export type Variables = Readonly<Record<string, unknown>>;
 export type Fragments = Readonly<Record<string, FragmentDefinitionNode>>;
@@ -76,14 +81,16 @@ type ObjectShape =
     }
   | { readonly kind: 'invalid'; readonly isNullable: boolean; readonly error: unknown };
 
-/**
- * The selected fields of one object, by alias or name. A field that is selected several times has
- * several nodes.
- */
-type FieldNodesByName = ReadonlyMap<string, readonly FieldNode[]>;
+type Parent = Pick<FieldNode, 'selectionSet'>;
 
 /** An error with its stack counts as this many fields in `Plan.fieldCount`. */
 const FIELDS_PER_ERROR = 8;
+
+/**
+ * The prototype of coerced variables, so that graphql-js finds `$toString` unset like any other.
+ * An object without a prototype would be a slow dictionary.
+ */
+export const NO_MEMBERS = Object.freeze(Object.create(null) as Record<string, never>);
 
 const META_FIELDS = new Map(
   [SchemaMetaFieldDef, TypeMetaFieldDef, TypeNameMetaFieldDef].map((field) => [field.name, field]),
@@ -103,7 +110,9 @@ export function planOf(
 ): Plan {
   let fieldCount = 0;
 
-  function fieldsOf(parentType: GraphQLObjectType, collected: FieldNodesByName): PlannedField[] {
+  function fieldsOf(parentType: GraphQLObjectType, nodes: readonly FieldNode[]): PlannedField[] {
+    // A field that is selected several times has several nodes.
+    const collected = Map.groupBy(nodes, ({ alias, name }) => (alias ?? name).value);
     fieldCount += collected.size;
     return Array.from(collected, ([name, fieldNodes], at) => {
       const fieldName = (fieldNodes[0] as FieldNode).name.value;
@@ -130,30 +139,60 @@ export function planOf(
       objectType !== undefined && secondType === undefined,
       'a field has several possible types',
     );
-    return objectOf(objectType, isNullable, () =>
-      collectSubfields(schema, fragments, variables, objectType, nodes),
-    );
+    return objectOf(objectType, isNullable, nodes);
+  }
+
+  /**
+   * Expands fragments, and drops what is skipped (specification, 6.3.2). Type conditions need no
+   * check: validation has shown that they can match, and there is only one possible type.
+   */
+  function selectedFields({ selectionSet }: Parent, spread: Set<string>): readonly FieldNode[] {
+    return (selectionSet?.selections ?? []).flatMap((selection) => {
+      if (isSkipped(selection, variables)) return [];
+      if (selection.kind === Kind.FIELD) return [selection];
+      if (selection.kind === Kind.INLINE_FRAGMENT) return selectedFields(selection, spread);
+      const name = selection.name.value;
+      if (spread.has(name)) return [];
+      spread.add(name);
+      return selectedFields(fragments[name] as FragmentDefinitionNode, spread);
+    });
   }
 
   function objectOf(
     type: GraphQLObjectType,
     isNullable: boolean,
-    collect: () => FieldNodesByName,
+    parents: readonly Parent[],
   ): ObjectShape {
-    let collected: FieldNodesByName;
+    const spread = new Set<string>();
+    let nodes: readonly FieldNode[];
     try {
-      collected = collect();
+      nodes = parents.flatMap((parent) => selectedFields(parent, spread));
     } catch (error) {
       fieldCount += FIELDS_PER_ERROR;
       return { kind: 'invalid', isNullable, error };
     }
-    return { kind: 'object', isNullable, fields: fieldsOf(type, collected) };
+    return { kind: 'object', isNullable, fields: fieldsOf(type, nodes) };
   }
 
   const rootType = schema.getRootType(operation.operation);
   assert(isObjectType(rootType), 'the schema lacks a root type');
-  const root = objectOf(rootType, /* isNullable */ true, () =>
-    collectFields(schema, fragments, variables, rootType, operation.selectionSet),
-  );
+  const root = objectOf(rootType, /* isNullable */ true, [operation]);
   return { operation: operation.operation, root, fieldCount };
+}
+
+/**
+ * Coerced variables in the form that graphql-js takes. It needs their `sources` only for a scalar
+ * that has `coerceInputLiteral` and accepts lists or objects. `JSON` has `parseLiteral` instead.
+ */
+export function variableValuesOf(coerced: Variables): VariableValues {
+  return { sources: NO_MEMBERS, coerced };
+}
+
+/** Throws `GraphQLError` if a condition is null. */
+function isSkipped(selection: SelectionNode, variables: Variables): boolean {
+  const values = variableValuesOf(variables);
+  return (
+    getDirectiveValues(GraphQLSkipDirective, selection, values)?.['if'] === true ||
+    getDirectiveValues(GraphQLIncludeDirective, selection, values)?.['if'] === false
+  );
 }

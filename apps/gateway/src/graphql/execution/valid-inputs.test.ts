@@ -19,8 +19,8 @@ import { SCHEMA } from '../schema.ts';
 import { coerceValidArguments, coerceValidVariables } from './valid-inputs.ts';
 
 const schema = buildSchema(SCHEMA);
-for (const [name, { parseValue }] of Object.entries(scalars))
-  Object.assign(schema.getType(name)!, { parseValue });
+for (const [name, { coerceInputValue }] of Object.entries(scalars))
+  Object.assign(schema.getType(name)!, { coerceInputValue });
 
 const ROOT_FIELDS = [schema.getQueryType()!, schema.getMutationType()!].flatMap((type) =>
   Object.values(type.getFields()).filter(({ args }) => args.length > 0),
@@ -78,11 +78,11 @@ test('variables and arguments match those of graphql-js, in order, and invalid o
     const given = randomMembers(dice, field.args);
 
     const variables = coerceValidVariables(schema, definitions, given);
-    const { coerced } = getVariableValues(schema, definitions, given);
-    expect(JSON.stringify(variables)).toBe(JSON.stringify(coerced));
+    const { variableValues } = getVariableValues(schema, definitions, given);
+    expect(JSON.stringify(variables)).toBe(JSON.stringify(variableValues?.coerced));
     if (variables === undefined) return counts.invalidVariables++;
 
-    const expected = orUndefined(() => getArgumentValues(field, node, variables));
+    const expected = orUndefined(() => getArgumentValues(field, node, variableValues));
     const args = coerceValidArguments(field, node, variables);
     expect(JSON.stringify(args)).toBe(JSON.stringify(expected));
     return args === undefined ? counts.invalidArguments++ : counts.valid++;
@@ -90,20 +90,20 @@ test('variables and arguments match those of graphql-js, in order, and invalid o
   expect(Math.min(...Object.values(counts))).toBeGreaterThan(30);
 });
 
-test('literals, defaults, and variables with the names of Object members are coerced', () => {
-  const { definitions, node } = operationOf(
-    'query ($key: String = "a", $constructor: String) { key(key: $key, namespace: $constructor, time: "t") }',
-  );
-  const field = schema.getQueryType()!.getFields()['key']!;
-  const variables = coerceValidVariables(schema, definitions, {});
-  expect(variables).toStrictEqual({ key: 'a' });
-  expect(coerceValidArguments(field, node, variables!)).toEqual(
-    getArgumentValues(field, node, variables),
-  );
-});
-
-test('a variable with the name __proto__ is left to graphql-js', () => {
-  const { definitions } = operationOf('query ($__proto__: JSON) { a }');
-  const given = Object.fromEntries([['__proto__', { key: 'a' }]]);
-  expect(coerceValidVariables(schema, definitions, given)).toBeUndefined();
-});
+test.each(['constructor', '__proto__'])(
+  'literals and defaults are coerced, and $%s is a variable like any other',
+  (name) => {
+    const { definitions, node } = operationOf(
+      `mutation ($key: String = "a", $${name}: String) { put(input: { key: $key, text: $${name}, ttlSeconds: 5 }) }`,
+    );
+    const field = schema.getMutationType()!.getFields()['put']!;
+    for (const given of [{}, Object.fromEntries([[name, 'b']])]) {
+      const variables = coerceValidVariables(schema, definitions, given)!;
+      expect(Object.entries(variables)).toEqual([['key', 'a'], ...Object.entries(given)]);
+      const { variableValues } = getVariableValues(schema, definitions, given);
+      expect(coerceValidArguments(field, node, variables)).toEqual(
+        getArgumentValues(field, node, variableValues),
+      );
+    }
+  },
+);

@@ -10,21 +10,22 @@
  */
 /// <reference lib="esnext.collection" />
 import {
+  coerceInputLiteral,
   type FieldNode,
+  type GraphQLArgument,
   type GraphQLField,
+  type GraphQLInputField,
   type GraphQLInputObjectType,
   type GraphQLInputType,
   type GraphQLSchema,
-  isEnumType,
   isInputObjectType,
   isListType,
   isNonNullType,
   Kind,
   typeFromAST,
-  valueFromAST,
   type VariableDefinitionNode,
 } from 'graphql';
-import type { Variables } from './plan.ts';
+import { NO_MEMBERS, type Variables, variableValuesOf } from './plan.ts';
 
 /** Returns undefined if the value is invalid. May throw for that too, as scalars do. */
 type Coercer = (value: unknown) => unknown;
@@ -37,16 +38,14 @@ export function coerceValidVariables(
   definitions: readonly VariableDefinitionNode[],
   given: Variables,
 ): Variables | undefined {
-  const coerced: Record<string, unknown> = {};
+  const coerced = Object.create(NO_MEMBERS) as Record<string, unknown>;
   try {
     for (const definition of definitions) {
       const name = definition.variable.name.value;
-      // An assignment to this name would set the prototype.
-      if (name === '__proto__') return undefined;
       const type = typeFromAST(schema, definition.type) as GraphQLInputType;
       let value: unknown;
       if (Object.hasOwn(given, name)) value = coerceValue(given[name], type);
-      else if (definition.defaultValue) value = valueFromAST(definition.defaultValue, type);
+      else if (definition.defaultValue) value = coerceInputLiteral(definition.defaultValue, type);
       else if (!isNonNullType(type)) continue;
       if (value === undefined) return undefined;
       coerced[name] = value;
@@ -64,15 +63,23 @@ export function coerceValidArguments(
   variables: Variables,
 ): Variables | undefined {
   const coerced: Record<string, unknown> = {};
-  for (const { name, type, defaultValue } of definition.args) {
+  const values = variableValuesOf(variables);
+  for (const argument of definition.args) {
+    const { name, type } = argument;
     const node = given.find((each) => each.name.value === name)?.value;
     const isUnset = node?.kind === Kind.VARIABLE && !Object.hasOwn(variables, node.name.value);
     const isAbsent = node === undefined || isUnset;
-    const value = isAbsent ? defaultValue : valueFromAST(node, type, variables);
+    const value = isAbsent ? defaultOf(argument) : coerceInputLiteral(node, type, values);
     if (value !== undefined) coerced[name] = value;
     else if (!isAbsent || isNonNullType(type)) return undefined;
   }
   return coerced;
+}
+
+/** The schema is built from text, so its defaults are literals. */
+function defaultOf(input: GraphQLArgument | GraphQLInputField): unknown {
+  const literal = input.default?.literal;
+  return literal && coerceInputLiteral(literal, input.type);
 }
 
 function coerceValue(value: unknown, type: GraphQLInputType): unknown {
@@ -84,19 +91,17 @@ function coerceValue(value: unknown, type: GraphQLInputType): unknown {
     const items = given.map((item) => coerceValue(item, type.ofType));
     return items.includes(undefined) ? undefined : items;
   }
-  // `parseValue` of an enum would search for suggestions, which is costly for a long text.
-  if (isEnumType(type)) return typeof value === 'string' ? type.getValue(value)?.value : undefined;
-  if (!isInputObjectType(type)) return type.parseValue(value);
+  if (!isInputObjectType(type)) return type.coerceInputValue(value);
   return objectCoercers.getOrInsertComputed(type, objectCoercerOf)(value);
 }
 
 function objectCoercerOf(inputType: GraphQLInputObjectType): Coercer {
   if (inputType.isOneOf) return () => undefined;
-  const fields = Object.values(inputType.getFields()).map(({ name, type, defaultValue }) => ({
-    name,
-    type,
-    defaultValue,
-    isRequired: isNonNullType(type),
+  const fields = Object.values(inputType.getFields()).map((field) => ({
+    name: field.name,
+    type: field.type,
+    defaultValue: defaultOf(field),
+    isRequired: isNonNullType(field.type),
   }));
   return (given) => {
     if (typeof given !== 'object' || Array.isArray(given)) return undefined;

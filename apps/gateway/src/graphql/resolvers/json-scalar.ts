@@ -36,8 +36,8 @@ export const JsonScalar = new GraphQLScalarType<JsonInput, unknown>({
   description:
     'Any JSON value. Numbers keep their full precision. `json: null` is refused as input. To ' +
     'store a JSON null, use `text: "null"` with the content type application/json.',
-  serialize: (value) => value,
   parseValue: (value) => inputOf(storedJson(value)),
+  // `coerceInputLiteral` would get the variables as literals, without their exact numbers.
   parseLiteral(node, variables) {
     const text = literalText(node, variables ?? {}) ?? 'null';
     return inputOf(nestingDepthOf(text) > NESTING_MAX ? undefined : text);

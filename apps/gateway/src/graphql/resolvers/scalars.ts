@@ -4,7 +4,7 @@
  * 2^53-1.
  */
 import { normalizeTimestamp, readDateTime } from '@kvstore/std';
-import { GraphQLError, GraphQLScalarType, Kind, print, type ValueNode } from 'graphql';
+import { GraphQLError, GraphQLScalarType, Kind, print } from 'graphql';
 import { JsonScalar } from './json-scalar.ts';
 
 /** Both base64 alphabets, with or without padding, as in REST. */
@@ -14,11 +14,11 @@ const INTEGER = /^-?\d{1,16}$/;
 const Bytes = new GraphQLScalarType<Uint8Array, string>({
   name: 'Bytes',
   description: 'Binary data, encoded as a base64 string.',
-  serialize: (value) => {
+  coerceOutputValue: (value) => {
     const bytes = value as Uint8Array;
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64');
   },
-  parseValue: (value) => {
+  coerceInputValue: (value) => {
     if (typeof value === 'string' && BASE64.test(value)) return Buffer.from(value, 'base64');
     throw new GraphQLError('Bytes must be a base64 string; use the text field for plain text.');
   },
@@ -28,9 +28,9 @@ const Bytes = new GraphQLScalarType<Uint8Array, string>({
 const BigInteger = new GraphQLScalarType<number, number>({
   name: 'BigInt',
   description: 'An integer within ±(2^53-1), as a JSON number. Inputs also accept it as a string.',
-  serialize: (value) => value as number,
-  parseValue: integerOf,
-  parseLiteral: (node: ValueNode) => {
+  coerceOutputValue: (value) => value as number,
+  coerceInputValue: integerOf,
+  coerceInputLiteral: (node) => {
     const isNumber = node.kind === Kind.INT || node.kind === Kind.STRING;
     return integerOf(isNumber ? node.value : print(node));
   },
@@ -38,14 +38,14 @@ const BigInteger = new GraphQLScalarType<number, number>({
 
 /**
  * No argument in the schema has this type, so a client can use a `DateTime` variable only inside a
- * literal of the `JSON` scalar. The time should stay text there, so `parseValue` validates it but
+ * literal of the `JSON` scalar. The time should stay text there, so `coerceInputValue` validates it but
  * does not convert it to milliseconds.
  */
 const DateTime = new GraphQLScalarType<number | string, string>({
   name: 'DateTime',
   description: 'A time in UTC with milliseconds, as ISO 8601 text.',
-  serialize: (value) => new Date(value as number).toISOString(),
-  parseValue: (value) => {
+  coerceOutputValue: (value) => new Date(value as number).toISOString(),
+  coerceInputValue: (value) => {
     if (typeof value === 'string' && readDateTime(normalizeTimestamp(value)).kind === 'time')
       return value;
     throw new GraphQLError('A DateTime is ISO 8601 text.');

@@ -18,7 +18,7 @@ function breakingChanges(release: string, source: string): readonly string[] {
     // An absent `consistency` still means LINEARIZABLE. Only an edge tells the two apart.
     ({ type, description }) =>
       type === DangerousChangeType.ARG_DEFAULT_VALUE_CHANGE &&
-      !description.endsWith(' arg consistency defaultValue was removed.'),
+      !description.endsWith('(consistency:) defaultValue was removed.'),
   );
   return [...findBreakingChanges(released, present), ...defaults].map(
     ({ description }) => description,

@@ -171,6 +171,9 @@ test.each([
   ['a namespace', 'watch(namespace: "No") { revision }', 'namespace'],
   ['an argument', 'watch(prefx: "a") { revision }', 'prefx'],
   ['two watches', 'a: watch { revision } b: watch { revision }', 'one top level'],
+  ['a field other than watch', '__typename', 'which is watch'],
+  ['a skipped watch', 'watch @skip(if: true) { revision }', 'nothing to watch'],
+  ['@defer', 'watch { ... @defer { revision } }', 'Unknown directive "@defer"'],
   ['many aliases', `watch { ${'a: revision '.repeat(101)} }`, 'aliases'],
   ['depth', `watch { ${'events { '.repeat(17)} key ${'} '.repeat(17)} }`, 'levels'],
 ])('%s is refused with its code', async (_, selection, message) => {

@@ -236,7 +236,10 @@ export class Subscription implements WatchOutput, OutboxSender {
 
 function rootFieldOf({ root }: Plan): PlannedField {
   if (root.kind === 'invalid') throw root.error;
-  return (
-    root.fields[0] ?? refuse('The subscription skips its only field: there is nothing to watch.')
-  );
+  const [field, second] = root.fields;
+  if (field === undefined)
+    refuse('The subscription skips its only field: there is nothing to watch.');
+  if (second !== undefined || field.info.fieldName !== 'watch')
+    refuse('A subscription must select only one top level field, which is watch.');
+  return field;
 }
