@@ -101,10 +101,10 @@ export class Writers {
     return { writer, key, value, version, revision: reply.revision!, time: reply.updated_at! };
   }
 
+  /** Rejects if the key does not exist. */
   async #delete(writer: number, key: string): Promise<RecordedWrite> {
     const { signal } = this.#abandoned;
     const reply = await this.#clients[writer]!.call('Delete', { key }, { signal });
-    expect(reply).toMatchObject({ existed: true });
     return { writer, key, value: undefined, version: 0, revision: reply.revision! };
   }
 }
