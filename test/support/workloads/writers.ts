@@ -104,7 +104,7 @@ export class Writers {
   /** Rejects if the key does not exist. */
   async #delete(writer: number, key: string): Promise<RecordedWrite> {
     const { signal } = this.#abandoned;
-    const reply = await this.#clients[writer]!.call('Delete', { key }, { signal });
+    const reply = await this.#clients[writer]!.call('Delete', { key, strict: true }, { signal });
     return { writer, key, value: undefined, version: 0, revision: reply.revision! };
   }
 }
