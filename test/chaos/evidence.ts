@@ -1,17 +1,16 @@
 /** Saves the evidence of a failed trial: its history, its report, the logs, and the state at the end. */
-import { copyFileSync, cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { encodeHistory } from '@kvstore/testing';
+import { keepHistory } from './model/report.ts';
 import type { TrialReport } from './trial.ts';
 
 const LOG_LINES = 12;
 
 /** Returns what a person should read first. */
 export function keepEvidence(directory: string, dataDir: string, report: TrialReport): string {
-  const { history, ...rest } = report;
+  const { checked, ...rest } = report;
   const kept = join(directory, `${report.scenario}-${report.trial}`);
-  mkdirSync(kept, { recursive: true });
-  writeFileSync(join(kept, 'history.jsonl'), encodeHistory(history));
+  keepHistory(kept, checked);
   writeFileSync(join(kept, 'report.json'), `${JSON.stringify(rest, undefined, 2)}\n`);
   const file = join(dataDir, 'cluster.json');
   if (existsSync(file)) copyFileSync(file, join(kept, 'cluster.json'));

@@ -45,7 +45,7 @@ async function runScenario(
   const count = options.trials ?? scenario.trials;
   for (let trial = 0; trial < count; trial++) {
     const { report, failure } = await trials.run(scenario, trial, options.seed + trial);
-    const { history: _history, ...result } = report;
+    const { checked: _checked, ...result } = report;
     const { writeGapMs, writeStallMs } = report.figures;
     reports.push(result);
     notice(

@@ -1,20 +1,21 @@
 /**
  * One trial: load, fault, heal, quiet, then the checks.
  *
- * Checked after every trial: the history is linearizable; what the retrying clients wrote is there
- * and was applied once; all storages have applied the same entries; no process ended that was not
- * killed.
+ * Checked after every trial: the history keeps the rules of the model; all storages have applied the
+ * same entries; no process ended that was not killed.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '@kvstore/std';
-import { checkLinearizability, describeCheck, eventually, type Operation } from '@kvstore/testing';
+import { eventually } from '@kvstore/testing';
 import type { ClusterFile, Cluster } from '../support/cluster.ts';
 import { withThreadStarts } from '../support/gateway-threads.ts';
 import { type Target, targetOf, withFault } from '../faults/fault.ts';
 import type { FaultSite } from '../faults/site.ts';
+import { type FaultFigures, figuresSince } from './figures.ts';
+import { Load } from './load.ts';
+import { type CheckedHistory, describeViolations } from './model/report.ts';
+import { Administrator } from './model/store/administrator.ts';
 import type { Scenario } from './scenarios.ts';
-import { type FaultFigures, figuresSince } from './workload/recorder.ts';
-import { Workload } from './workload/workload.ts';
 
 export interface TrialOptions {
   readonly site: FaultSite;
@@ -43,11 +44,11 @@ export interface TrialReport {
   /** Any violation fails the run. Time bounds are checked separately, over all trials of a scenario. */
   readonly violations: readonly string[];
   readonly events: readonly FaultEvent[];
-  readonly history: readonly Operation[];
+  readonly checked: CheckedHistory;
 }
 
 /** A report without its history, which is dropped once the evidence is saved. */
-export type TrialResult = Omit<TrialReport, 'history'>;
+export type TrialResult = Omit<TrialReport, 'checked'>;
 
 /** The prefix of the message for a violation of `keepsTerm`. */
 export const ELECTION = 'there was an election';
@@ -78,37 +79,42 @@ export async function runTrial({
   const target = await targetOf(fault, site, { turn: trial, seed });
   const { cluster, victims } = target;
   const before = await termOf(cluster);
-  const workload = Workload.start({
+  const folder = `${scenario.name}-${trial}-${seed}/`;
+  const administrator = () => new Administrator(cluster.file, {});
+  const initial = await administrator().snapshot(folder);
+  const load = new Load({
     gateways: gatewaysFor(scenario, cluster, victims),
-    prefix: `${scenario.name}-${trial}-${seed}`,
+    folder,
+    initial,
     seed,
   });
-  const { recorder } = workload;
-  let faultAt = recorder.now();
+  const { history } = load;
+  const untilServed = () => load.untilServed(recoveryMsMax());
+  let faultAt = performance.now();
   let recoveredAt = faultAt;
   try {
-    await workload.untilServed(faultAt, recoveryMsMax());
+    await untilServed();
     await sleep(BEFORE_MS_MIN + new SeededRandom(seed).below(BEFORE_MS_SPREAD));
-    faultAt = recorder.now();
-    const untilServed = () => workload.untilServed(recorder.now(), recoveryMsMax());
+    faultAt = performance.now();
     const note: Target['note'] = (action, names) =>
-      events.push({ at: recorder.now(), action, names });
+      events.push({ at: performance.now(), action, names });
     await withFault(fault.inject, { ...target, note }, async () => {
       if (lasts === 'until-served') await untilServed();
       await sleep(lasts === 'until-served' ? SERVED_MS : lasts);
     });
     await untilServed();
     await untilWhole(cluster);
-    recoveredAt = recorder.now();
+    recoveredAt = performance.now();
     await sleep(AFTER_MS);
-    const hasEnough = (): boolean => recorder.history.length > OPERATIONS_MIN;
+    const hasEnough = (): boolean => history.calls.length > OPERATIONS_MIN;
     await eventually(`more than ${OPERATIONS_MIN} operations`, hasEnough, recoveryMsMax());
   } catch (error) {
     violations.push(`not recovered: ${message(error)}`);
   }
-  await workload.stop().catch((error: unknown) => violations.push(message(error)));
-  violations.push(...workload.violations, ...linearizability(recorder.history));
+  await load.stop();
   violations.push(...(await stateViolations(cluster)));
+  const checked = await load.check(administrator());
+  violations.push(...describeViolations(checked));
   const after = await termOf(cluster);
   if (scenario.keepsTerm === true && after !== before) {
     violations.push(`${ELECTION}: term ${before} became ${after}`);
@@ -118,12 +124,12 @@ export async function runTrial({
     trial,
     seed,
     victims,
-    operations: recorder.history.length,
-    figures: figuresSince(faultAt, recorder.history),
+    operations: history.calls.length,
+    figures: figuresSince(faultAt, history.calls),
     recoveredMs: recoveredAt - faultAt,
     violations,
     events,
-    history: recorder.history,
+    checked,
   };
 }
 
@@ -156,11 +162,6 @@ export async function untilWhole(cluster: Cluster): Promise<void> {
     },
     recoveryMsMax(),
   );
-}
-
-function linearizability(history: readonly Operation[]): readonly string[] {
-  const result = checkLinearizability(history);
-  return result.kind === 'ok' ? [] : [describeCheck(result)];
 }
 
 export async function stateViolations(cluster: Cluster): Promise<readonly string[]> {

@@ -7,19 +7,23 @@ import type { ChangeLog } from './rules/change-log.ts';
 import { answerOf } from './rules/claims.ts';
 import { hasFailed } from './rules/progress.ts';
 
-export interface SeedReport {
-  readonly seed: number;
-  readonly circumstances: Circumstances;
+export interface CheckedHistory {
   readonly history: History;
+  /** Undefined if the store could not be read. */
   readonly log: ChangeLog | undefined;
   readonly violations: readonly Violation[];
+}
+
+export interface SeedReport extends CheckedHistory {
+  readonly seed: number;
+  readonly circumstances: Circumstances;
   readonly seconds: number;
 }
 
 const CALLS_MAX = 3;
 const TEXT_LENGTH_MAX = 300;
 
-/** Two lines for the seed, and the first violation of each kind with a short history. */
+/** Two lines for the seed, and its violations. */
 export function describeSeed(report: SeedReport): string {
   const { seed, circumstances, history, log, violations, seconds } = report;
   const figures = [
@@ -29,34 +33,43 @@ export function describeSeed(report: SeedReport): string {
     `${log?.byRevision.size ?? 0} revisions`,
     `${seconds.toFixed(0)} s`,
   ];
-  const kinds = Map.groupBy(violations, ({ reason }) => reason.split(':')[0]);
   return [
     `seed ${seed}: ${violations.length === 0 ? 'clean' : 'BROKEN'} (${figures.join(', ')})`,
     `  ${describeCircumstances(circumstances)}`,
-    ...Array.from(kinds.values(), (same) => describeViolation(same[0]!, same.length, history)),
+    ...describeViolations(report),
   ].join('\n');
+}
+
+/** The first violation of each kind, with a short history. */
+export function describeViolations({ violations, history }: CheckedHistory): string[] {
+  const kinds = Map.groupBy(violations, ({ reason }) => reason.split(':')[0]);
+  return Array.from(kinds.values(), (same) => describeViolation(same[0]!, same.length, history));
 }
 
 /** Returns the folder of the seed. */
 export function keepEvidence(directory: string, report: SeedReport): string {
   const folder = join(directory, `seed-${report.seed}`);
-  const { calls, faults, suspensions, watches } = report.history;
+  keepHistory(folder, report);
+  writeFileSync(join(folder, 'report.txt'), `${describeSeed(report)}\n`);
+  return folder;
+}
+
+export function keepHistory(folder: string, { history, log, violations }: CheckedHistory): void {
+  const { calls, faults, suspensions, watches } = history;
   const lists = {
     calls,
     watches,
     periods: [faults, ...suspensions],
-    changes: report.log?.changes ?? [],
-    violations: report.violations,
+    changes: log?.changes ?? [],
+    violations,
   };
   mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, 'report.txt'), `${describeSeed(report)}\n`);
   for (const [name, list] of Object.entries(lists)) {
     writeFileSync(
       join(folder, `${name}.jsonl`),
       list.map((each) => `${JSON.stringify(each)}\n`).join(''),
     );
   }
-  return folder;
 }
 
 /** Shows the calls of the violation with a `>`, after the last other calls on the same key. */

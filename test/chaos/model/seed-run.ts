@@ -56,10 +56,7 @@ export async function runModel(
     : startCluster(layout, circumstances, build, dice));
   try {
     const { history, log } = await new SeedRun(circumstances, product, deployment, dice).run();
-    const violations = [
-      ...(log ? violationsOf(history, log, circumstances) : []),
-      ...history.violations,
-    ];
+    const violations = log ? violationsOf(history, log, circumstances) : history.violations;
     const seconds = (performance.now() - began) / 1_000;
     const report = { seed, circumstances, history, log, violations, seconds };
     if (violations.length > 0) deployment.saveLogs(keepEvidence(evidence, report));
@@ -85,7 +82,11 @@ class SeedRun {
     this.#product = product;
     this.#deployment = deployment;
     this.#dice = dice;
-    this.#admin = new Administrator(deployment, circumstances.outage === UPGRADE);
+    this.#admin = new Administrator(
+      deployment,
+      deployment.logins.admin,
+      circumstances.outage === UPGRADE,
+    );
     this.#rights = new Rights(circumstances.login);
     this.#faults = new CallerFaults(circumstances.callerFaults, this.#ownDice());
   }

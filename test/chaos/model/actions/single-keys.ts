@@ -6,7 +6,9 @@ import type { Caller, Result } from '../callers/caller.ts';
 import type { Answer, Call, Expiry, Plan } from '../history.ts';
 import { reads, SHARED_FOLDER, writes } from '../people.ts';
 import type { State } from '../rules/change-log.ts';
+import { difference } from '../rules/difference.ts';
 import { bytesOf, COLORS, digestOf, drawSize, JSON_TYPE, seenOf } from '../values.ts';
+import type { Fields } from '../wires/wire.ts';
 import {
   drawExpiry,
   drawFile,
@@ -49,7 +51,7 @@ export async function getKey(
 export function claimGet(
   caller: Caller,
   key: string,
-  { call, reply }: Result<ReplyOf<'Get'>>,
+  { call, reply, details }: Result<ReplyOf<'Get'>>,
   level = LINEARIZABLE,
 ): void {
   if (reply === undefined && call.code !== 'KEY_NOT_FOUND') return;
@@ -57,7 +59,11 @@ export function claimGet(
   caller.seen.set(key, after);
   caller.claim(
     { call, keys: [key], plan: () => ({ success: [{ kind: 'get', key }] }) },
-    { changed: false, steps: [{ after }], ...level.at(reply?.revision) },
+    {
+      changed: false,
+      steps: [{ after }],
+      ...level.at(reply?.revision ?? numberOf(details, 'revision')),
+    },
   );
 }
 
@@ -114,7 +120,7 @@ export function putStep(key: string, value: string, expiry: Expiry = {}) {
 export function claimWrite(
   caller: Caller,
   key: string,
-  { call, reply }: Result<ReplyOf<'Put'>>,
+  { call, reply, details }: Result<ReplyOf<'Put'>>,
   plan: (before: State) => Plan,
 ): void {
   const claim = {
@@ -127,11 +133,28 @@ export function claimWrite(
   if (reply === undefined) {
     const hasCompared =
       call.code === 'CONDITION_FAILED' || call.code === 'KEY_NOT_FOUND' || hasFoundKey(call);
-    return caller.claim(claim, hasCompared ? COMPARISON_FAILED : undefined);
+    return caller.claim(claim, hasCompared ? failedComparisonOf(key, details) : undefined);
   }
   const { revision, version, create_revision: createRevision } = reply;
   caller.seen.set(key, { version, modRevision: revision ?? 0 });
   caller.claim(claim, { changed: true, revision, steps: [{ after: { version, createRevision } }] });
+}
+
+/** The error may name the state in which the comparison has failed. */
+function failedComparisonOf(key: string, details: Fields | undefined): Answer {
+  const told = {
+    version: numberOf(details, 'version'),
+    modRevision: numberOf(details, 'mod_revision'),
+  };
+  return {
+    ...COMPARISON_FAILED,
+    revision: numberOf(details, 'revision'),
+    mismatch: (state) => difference(told, state.get(key) ?? { version: 0, modRevision: 0 }),
+  };
+}
+
+function numberOf(details: Fields | undefined, name: string): number | undefined {
+  return details?.[name] === undefined ? undefined : Number(details[name]);
 }
 
 /** Whether a creation was refused because its key exists. */
@@ -154,7 +177,7 @@ export async function deleteKey(
 export function claimDelete(
   caller: Caller,
   key: string,
-  { call, reply }: Result<ReplyOf<'Delete'>>,
+  { call, reply, details }: Result<ReplyOf<'Delete'>>,
   compares: readonly Compare[] = [],
 ): void {
   const plan = (): Plan => ({ compares, success: [{ kind: 'delete', key }] });
@@ -164,9 +187,10 @@ export function claimDelete(
     plan,
     mayBeBatched: call.name === 'Delete' && caller.client !== undefined,
   };
-  if (call.code === 'CONDITION_FAILED') return caller.claim(claim, COMPARISON_FAILED);
+  if (call.code === 'CONDITION_FAILED')
+    return caller.claim(claim, failedComparisonOf(key, details));
   if (reply === undefined && call.code !== 'KEY_NOT_FOUND') return caller.claim(claim, undefined);
-  const { existed = false, revision } = reply ?? {};
+  const { existed = false, revision = numberOf(details, 'revision') } = reply ?? {};
   caller.claim(claim, { changed: existed, revision, steps: [{ existed }] });
 }
 
@@ -299,7 +323,7 @@ export function hasVersion(key: string, version: number): Condition {
   return { fields: { conditions: { version } }, compares: [equals(key, 'version', version)] };
 }
 
-function drawCondition({ dice, seen }: Caller, key: string): Condition {
+export function drawCondition({ dice, seen }: Caller, key: string): Condition {
   const { version = 0, modRevision = 0 } = seen.get(key) ?? {};
   const exists = modRevision > 0;
   const other = Math.max(modRevision - dice.below(2), 1);

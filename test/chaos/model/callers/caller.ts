@@ -9,7 +9,7 @@ import { messagesOfAction, TAKES_MESSAGE } from './messages.ts';
 import { fieldPathsOf } from '../reach/request-fields.ts';
 import { drawDocument } from '../values.ts';
 import { ClientWire } from '../wires/client-wire.ts';
-import { CallError, isUnknown, type Wire } from '../wires/wire.ts';
+import { CallError, type Fields, isUnknown, type Wire } from '../wires/wire.ts';
 
 /** What all callers of a seed share. */
 export interface Scene {
@@ -29,6 +29,8 @@ export interface Result<Reply> {
   readonly call: Call;
   /** Undefined if the call has failed. */
   readonly reply: Reply | undefined;
+  /** The further members of its error, if a plain protocol gives them. */
+  readonly details?: Fields;
 }
 
 type Intent = Pick<Call, 'name' | 'needs' | 'message'> & {
@@ -36,6 +38,7 @@ type Intent = Pick<Call, 'name' | 'needs' | 'message'> & {
   readonly answerCodes?: readonly string[];
 };
 
+const EXCEPTION = { code: 'AN_EXCEPTION', details: {} };
 const TEXT_LENGTH_MAX = 48;
 const LIST_LENGTH_MAX = 4;
 const RECENT_REVISIONS = 100;
@@ -205,8 +208,8 @@ export class Caller {
       const reply = await run();
       return { call: end('OK', shortened(reply)), reply };
     } catch (error) {
-      const code = error instanceof CallError ? error.code : 'AN_EXCEPTION';
-      return { call: end(code, String(error)), reply: undefined };
+      const { code, details } = error instanceof CallError ? error : EXCEPTION;
+      return { call: end(code, String(error)), reply: undefined, details };
     }
   }
 

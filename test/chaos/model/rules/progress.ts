@@ -5,7 +5,7 @@ import { NO_ANSWER, TOKEN_FAILED } from '../wires/wire.ts';
 
 type Limits = Pick<Circumstances, 'limits' | 'memory'>;
 
-const CODES_OF_FAULTS: ReadonlySet<string> = new Set([
+export const CODES_OF_FAULTS: ReadonlySet<string> = new Set([
   'COMMIT_UNKNOWN',
   'DEADLINE_EXCEEDED',
   'NO_LEADER',

@@ -29,5 +29,6 @@ export function violationsOf(
     ...sampleViolations(history),
     ...handlerViolations(history),
     ...progressViolations(history, circumstances),
+    ...history.violations,
   ];
 }

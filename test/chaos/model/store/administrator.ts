@@ -12,7 +12,7 @@ import { CALM_TIMEOUT_MS } from '../wires/client-wire.ts';
 import { Http } from '../wires/http.ts';
 import { RestWire } from '../wires/rest-wire.ts';
 import type { Deployment } from './deployment.ts';
-import { authorizationOf, passwordOf } from './logins.ts';
+import { authorizationOf, type Credentials, passwordOf } from './logins.ts';
 
 export interface Snapshot {
   readonly revision: number;
@@ -33,10 +33,10 @@ export class Administrator {
   /** Whether the callers begin on the last release, in which a set replaces all fields. */
   readonly beginsReleased: boolean;
 
-  constructor(deployment: Deployment, beginsReleased: boolean) {
+  constructor(store: Pick<Deployment, 'gateways'>, login: Credentials, beginsReleased = false) {
     this.beginsReleased = beginsReleased;
-    const addresses = () => deployment.gateways.map(({ http }) => http);
-    this.#wire = new RestWire(new Http(addresses, authorizationOf(deployment.logins.admin)));
+    const addresses = () => store.gateways.map(({ http }) => http);
+    this.#wire = new RestWire(new Http(addresses, authorizationOf(login)));
   }
 
   call<Name extends OperationName>(name: Name, request: RequestOf<Name>): Promise<ReplyOf<Name>> {

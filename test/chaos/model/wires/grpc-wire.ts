@@ -1,10 +1,11 @@
 /** gRPC with grpc-js, and one connection at a time. It moves to the next gateway when one fails. */
 import { type ChannelCredentials, Client, Metadata, type ServiceError } from '@grpc/grpc-js';
 import type { OperationName, ReplyOf, RequestOf } from '@kvstore/client';
+import { errorDetails } from '../../../../apps/gateway/test-support/grpc-client.ts';
 import { loadProto } from '../../../../apps/gateway/test-support/service-definition.ts';
-import { CHANNEL_OPTIONS, detailsOf } from '../../workload/grpc-client.ts';
 import {
   CallError,
+  ConnectionRefused,
   ENUM_FIELDS,
   mapMembers,
   NO_ANSWER,
@@ -20,6 +21,17 @@ interface GrpcWireOptions {
   /** The index of the first address. */
   readonly turn: number;
 }
+
+const CHANNEL_OPTIONS = {
+  // Reconnect quickly to a restarted gateway. By default the library backs off for seconds.
+  'grpc.initial_reconnect_backoff_ms': 50,
+  'grpc.min_reconnect_backoff_ms': 50,
+  'grpc.max_reconnect_backoff_ms': 200,
+  // Gives each caller its own connection, as if it ran on another machine.
+  'grpc.use_local_subchannel_pool': 1,
+  'grpc.max_receive_message_length': -1,
+  'grpc.ssl_target_name_override': 'localhost',
+};
 
 const { service } = loadProto();
 
@@ -78,20 +90,21 @@ export class GrpcWire implements Wire {
     const addresses = this.#options.addresses();
     const address = addresses[this.#turn % addresses.length] as string;
     const client =
-      this.#clients.get(address) ??
-      new Client(address, this.#options.security, {
-        ...CHANNEL_OPTIONS,
-        'grpc.max_receive_message_length': -1,
-        'grpc.ssl_target_name_override': 'localhost',
-      });
+      this.#clients.get(address) ?? new Client(address, this.#options.security, CHANNEL_OPTIONS);
     this.#clients.set(address, client);
     return client;
   }
 
   #failure(error: ServiceError, turn: number): CallError {
-    const code = detailsOf(error)?.reason ?? NO_ANSWER;
-    if (code === NO_ANSWER) this.#turn = turn + 1;
-    return new CallError(code, error.message);
+    // A status that the library has made itself has no details.
+    if (error.metadata?.get('grpc-status-details-bin').length > 0) {
+      const { reason, metadata } = errorDetails(error);
+      return new CallError(reason, error.message, metadata);
+    }
+    this.#turn = turn + 1;
+    return error.details?.startsWith('No connection established')
+      ? new ConnectionRefused(error.message)
+      : new CallError(NO_ANSWER, error.message);
   }
 }
 

@@ -1,7 +1,7 @@
 /** Plain HTTP with `fetch`, for REST and GraphQL. It moves to the next address when one fails. */
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
-import { CallError, type Fields, GRACE_MS, NO_ANSWER } from './wire.ts';
+import { CallError, ConnectionRefused, type Fields, GRACE_MS, NO_ANSWER } from './wire.ts';
 
 export interface HttpRequest {
   readonly method: string;
@@ -76,15 +76,18 @@ export class Http {
   #failure(error: unknown, turn: number): CallError {
     if (error instanceof CallError) return error;
     this.#turn = turn + 1;
-    return new CallError(NO_ANSWER, String((error as Error).cause ?? error));
+    const cause = ((error as Error).cause ?? error) as NodeJS.ErrnoException;
+    if (cause.code === 'ECONNREFUSED') return new ConnectionRefused(String(cause));
+    return new CallError(NO_ANSWER, String(cause));
   }
 }
 
 /** Converts a problem document, or a GraphQL result with errors. */
-export function errorOf({ code, detail, errors }: Fields): CallError {
+export function errorOf({ code, detail, errors, ...details }: Fields): CallError {
   const [first] = (errors ?? []) as readonly { message: string; extensions?: Fields }[];
   return new CallError(
     String(code ?? first?.extensions?.['code']),
     first?.message ?? String(detail),
+    details,
   );
 }

@@ -54,10 +54,20 @@ export const GRACE_MS = 2_000;
 
 export class CallError extends Error {
   readonly code: string;
+  /** The further members of the error, such as the revision at which a condition has failed. */
+  readonly details: Fields;
 
-  constructor(code: string, message: string) {
+  constructor(code: string, message: string, details: Fields = {}) {
     super(message);
     this.code = code;
+    this.details = details;
+  }
+}
+
+/** Nothing was sent, because nothing listens at the address. */
+export class ConnectionRefused extends CallError {
+  constructor(message: string) {
+    super(NO_ANSWER, message);
   }
 }
 
