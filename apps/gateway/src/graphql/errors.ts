@@ -56,10 +56,8 @@ export function responseErrors(
   const shown = errors.slice(0, ERRORS_MAX).map((error) => responseError(error, calls, requestId));
   const omitted = errors.length - shown.length;
   if (omitted === 0) return shown;
-  const omitsUnknownOutcome = errors
-    .slice(ERRORS_MAX)
-    .some((error) => graphqlFailureOf(error)?.code === 'COMMIT_UNKNOWN');
-  const code = omitsUnknownOutcome ? 'COMMIT_UNKNOWN' : 'INVALID_ARGUMENT';
+  const codes = errors.slice(ERRORS_MAX).map((error) => graphqlFailureOf(error)?.code);
+  const code = codes.includes('COMMIT_UNKNOWN') ? 'COMMIT_UNKNOWN' : (codes[0] ?? 'INTERNAL');
   const more = failure(code, `There are ${omitted} more errors.`);
   return [...shown, responseError(new FailureException(more), calls, requestId)];
 }

@@ -255,6 +255,16 @@ test.each(['NO_LEADER', 'OVERLOADED', 'COMMIT_UNKNOWN', 'REVISION_COMPACTED'] as
   },
 );
 
+test('the error that counts omitted ones has the code of the first of them', async () => {
+  gateway.client.failing = failure('OVERLOADED', 'As the cluster says.');
+  const fields = Array.from({ length: 22 }, (_, n) => `k${n}: key(key: "a") { text }`);
+  const { errors } = await ask(gateway, `{ ${fields.join(' ')} }`);
+  expect(errors.at(-1)).toMatchObject({
+    message: 'There are 2 more errors.',
+    extensions: { code: 'OVERLOADED' },
+  });
+});
+
 test('a bug in a lower layer is INTERNAL and reveals no details', async () => {
   gateway.client.write = () => Promise.reject(new TypeError('secret'));
   const result = await ask(gateway, 'mutation { put(input: { key: "a", text: "" }) { version } }');
