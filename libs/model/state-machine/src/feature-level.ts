@@ -49,7 +49,7 @@
  *   35. A transaction compares a value as a number, and reads at most 32 MiB to compare values.
  *       It brings the scan of its ranges, and may pack its values into one upload. A storage
  *       answers queries for the outline of a key. Every removal in the background can be paused.
- *   36. The outcome of a batch that did a whole step of work names its costliest command.
+ *   36. The outcome of a heavy batch names its costliest command.
  */
 export const FEATURE_LEVEL = 36;
 

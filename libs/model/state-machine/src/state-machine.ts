@@ -83,7 +83,7 @@ import { SystemState } from './system-state.ts';
 import type { StagedTotals } from './uploads/upload-table.ts';
 import { EntryEstimate } from './work/entry-estimate.ts';
 import type { WorkLimit } from './work/work-limit.ts';
-import { STEP_WORK_BUDGET, type WorkObserver } from './work/work-meter.ts';
+import { HEAVY_COMMAND_WORK, STEP_WORK_BUDGET, type WorkObserver } from './work/work-meter.ts';
 
 const SESSION_CACHE_ENTRIES_MAX = 1024;
 /** The session id of a batch that has none yet. Such a batch may only register one. */
@@ -455,7 +455,8 @@ export class StateMachine {
       position += 1;
       this.#progress?.step();
     }
-    const isHeavy = work.spent - spentBeforeBatch >= STEP_WORK_BUDGET;
+    const isHeavy =
+      costliest.work >= HEAVY_COMMAND_WORK || work.spent - spentBeforeBatch >= STEP_WORK_BUDGET;
     if (isHeavy && this.#state.featureLevel >= HEAVY_WRITES_LEVEL) {
       const hasRivals = this.#sessions.hasRivals(batch.session);
       encodeHeavyCommand(writer, { position: costliest.position, hasRivals });

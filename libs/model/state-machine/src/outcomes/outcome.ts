@@ -326,7 +326,7 @@ export function deferred(revision: Revision): Rejected {
   return rejected(RejectCode.deferred, revision, '');
 }
 
-/** The costliest command of a batch that did a whole step of work. */
+/** The costliest command of a batch, if that command is heavy or the batch did a step of work. */
 export interface HeavyCommand {
   readonly position: number;
   /** Whether another session has written shortly before, and so has probably had to wait. */

@@ -25,6 +25,8 @@ import { loadWorkLimit, saveWorkLimit, type WorkLimit } from './work-limit.ts';
  * continues in a later entry.
  */
 export const STEP_WORK_BUDGET = 4 * 1024 ** 2;
+/** More than the largest plain put. A gateway slows the caller of such a command (ADR 58). */
+export const HEAVY_COMMAND_WORK = 512 * 1024;
 
 /** An observer is notified of heavy entries while they are applied. It must not change the state. */
 export interface WorkObserver {

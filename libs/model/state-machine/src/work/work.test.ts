@@ -99,9 +99,12 @@ describe('the outcome of a batch', () => {
     return outcome.heavy;
   };
 
-  test('names its costliest command if it did a step of work', () => {
+  test('names its costliest command if that is heavy, or the batch did a step of work', () => {
     expect(heavyOf(indexed(), heavy)).toMatchObject({ position: 1 });
-    expect(heavyOf(indexed(), heavyPuts(6))).toBeUndefined();
+    const large = Array.from({ length: 15 }, (_, n) => put(`large${n}`, LARGE));
+    expect(heavyOf(indexed(), large.slice(0, 12))).toBeUndefined();
+    expect(heavyOf(indexed(), large)).toBeDefined();
+    expect(heavyOf(indexed(), heavyPuts(1))).toMatchObject({ position: 0 });
     const earlier = new MeasuredMachine(HEAVY_WRITES_LEVEL - 1);
     expect(heavyOf(earlier, [BY_TAG, ...heavy])).toBeUndefined();
   });
