@@ -88,6 +88,7 @@ class ScriptedNode {
   deferred: Batch | undefined;
   /** The batch whose first command is heavy. Its other commands are deferred. */
   heavy: { readonly batch: Batch; readonly hasRivals: boolean } | undefined;
+  heavyOutcome: Outcome | undefined;
   /** The term in which this node leads. */
   term = 1;
   clusterTag = 1;
@@ -142,7 +143,9 @@ class ScriptedNode {
     if (batch === this.deferred) return { kind: 'applied', outcomes: outcomes.map(() => deferral) };
     if (batch !== this.heavy?.batch) return { kind: 'applied', outcomes };
     const heavy = { position: 0, hasRivals: this.heavy.hasRivals };
-    return { kind: 'applied', outcomes: [...outcomes].fill(deferral, 1), heavy };
+    const [first] = outcomes as [Outcome];
+    const rest = outcomes.slice(1).map(() => deferral);
+    return { kind: 'applied', outcomes: [this.heavyOutcome ?? first, ...rest], heavy };
   }
 
   #announce(): void {
@@ -485,6 +488,12 @@ describe('a writer', () => {
       await passInSteps(restMs * 0.75);
       expect(answered).toEqual([]);
       await passInSteps(restMs * 0.5);
+      expect(answered[0]).toBe('heavy');
+    });
+
+    test('answers it at once if it is a copy from another region', async () => {
+      scripted.heavyOutcome = { kind: 'mirrored', turn: 1 };
+      await applyHeavy(true);
       expect(answered[0]).toBe('heavy');
     });
 

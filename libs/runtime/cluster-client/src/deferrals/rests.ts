@@ -41,7 +41,9 @@ export class Rests {
   /** Takes the heavy write out of its batch and answers it later, unless it was quick. */
   begin(batch: OutstandingBatch, outcomes: readonly Outcome[], heavy: HeavyCommand): void {
     const write = batch.waiting[heavy.position];
-    if (write === undefined) return;
+    const outcome = outcomes[heavy.position] as Outcome;
+    // A copy from another region has to keep up with all the callers there.
+    if (write === undefined || outcome.kind === 'mirrored') return;
     const nowMs = this.#clock.monotonicMs();
     const earnedMs = REST_PER_MS * (nowMs - batch.proposedAtMs - FREE_MS);
     const restMs = Math.min(earnedMs, (write.deadlineMs - nowMs) / 2);
@@ -50,7 +52,7 @@ export class Rests {
     const lookMs = restMs * LOOK_SHARE;
     const rest: Rest = {
       write,
-      outcome: outcomes[heavy.position] as Outcome,
+      outcome,
       hasRivals: heavy.hasRivals,
       timer: this.#timers.after(lookMs, () => {
         if (rest.hasRivals) rest.timer = this.#timers.after(restMs - lookMs, () => this.#end(rest));
