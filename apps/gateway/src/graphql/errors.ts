@@ -56,9 +56,10 @@ export function responseErrors(
   const shown = errors.slice(0, ERRORS_MAX).map((error) => responseError(error, calls, requestId));
   const omitted = errors.length - shown.length;
   if (omitted === 0) return shown;
-  const codes = errors.slice(ERRORS_MAX).map((error) => graphqlFailureOf(error)?.code);
-  const code = codes.includes('COMMIT_UNKNOWN') ? 'COMMIT_UNKNOWN' : (codes[0] ?? 'INTERNAL');
-  const more = failure(code, `There are ${omitted} more errors.`);
+  const failures = errors.slice(ERRORS_MAX).map(graphqlFailureOf);
+  const sample = failures.find((each) => each?.code === 'COMMIT_UNKNOWN') ?? failures[0];
+  const detail = `There are ${omitted} more errors.`;
+  const more = sample === undefined ? failure('INTERNAL', detail) : { ...sample, detail };
   return [...shown, responseError(new FailureException(more), calls, requestId)];
 }
 
