@@ -6,10 +6,10 @@ const REFUSED = new ConnectionRefused('nothing listens');
 /** Gateways that fail with these errors, or else answer. `asked` records their indexes. */
 function gateways(...errors: readonly (CallError | undefined)[]) {
   const asked: number[] = [];
-  const wires = errors.map((error, at) => {
+  const wires = errors.map((refusal, at) => {
     const call = () => {
       asked.push(at);
-      return error === undefined ? Promise.resolve({}) : Promise.reject(error);
+      return refusal === undefined ? Promise.resolve({}) : Promise.reject(refusal);
     };
     return { call } as unknown as Wire;
   });
