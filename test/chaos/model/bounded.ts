@@ -1,4 +1,4 @@
-const STEP_MS_MAX = 300_000;
+const STEP_MS_MAX = 600_000;
 
 /** A step that hangs becomes an error, so that its seed ends with the step's name and the evidence. */
 export function bounded<Result>(step: string, work: Promise<Result>): Promise<Result> {

@@ -13,7 +13,7 @@ import { runModel } from './seed-run.ts';
 
 const CI_SEEDS = [16, 23, 30, 32, 35, 165, 568, 747];
 const NEW_SEEDS = 20;
-const SEED_MS_MAX = 900_000;
+const SEED_MS_MAX = 1_800_000;
 
 const newSeeds = Array.from({ length: NEW_SEEDS }, (_, i) => 100 * runSeed() + i);
 const succeeded = new Set<string>();

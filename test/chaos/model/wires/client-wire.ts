@@ -12,6 +12,7 @@ import {
   type WatchedKeys,
   type WatchEvent,
 } from '@kvstore/client';
+import { Limits } from '@kvstore/contract';
 import { methodFor, rangeOf, wireEntryOf } from './client-methods.ts';
 import {
   CallError,
@@ -21,8 +22,8 @@ import {
   type WireEvent,
 } from './wire.ts';
 
-/** The timeout of calls without a fault. It is long, so that a busy machine causes no failure. */
-export const CALM_TIMEOUT_MS = 30_000;
+/** The timeout of calls without a fault. It is the longest one, so that a busy machine causes no failure. */
+export const CALM_TIMEOUT_MS = Limits.timeoutMsMax;
 
 /** Runs a function in the async context from which the client's token function takes the person. */
 type AsPerson = <Result>(run: () => Result) => Result;

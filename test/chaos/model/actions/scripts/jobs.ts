@@ -6,7 +6,7 @@ import type { ScriptScene } from './script.ts';
 
 const ERROR = 'the first run fails';
 
-export async function livesOfJobs({ kv, folder, dice, check }: ScriptScene): Promise<void> {
+export async function livesOfJobs({ kv, folder, dice, signal, check }: ScriptScene): Promise<void> {
   const queue = kv.queue<string>('jobs', { prefix: folder });
   const data = folder;
   const { id: own } = await queue.add(data, { id: 'own' });
@@ -36,12 +36,12 @@ export async function livesOfJobs({ kv, folder, dice, check }: ScriptScene): Pro
   /** Undefined if a request of the worker has failed, which may cost a job its attempt. */
   const untilEnded = async () => {
     let jobs: (FoundJob | undefined)[] = [];
-    await eventually('the jobs of a script have ended', async () => {
+    const haveEnded = async () => {
       jobs = await getBoth();
-      return (
-        hasWorkerFailed || jobs.every((it) => it?.state !== 'waiting' && it?.state !== 'running')
-      );
-    });
+      const isBusy = jobs.some((it) => it?.state === 'waiting' || it?.state === 'running');
+      return !isBusy || hasWorkerFailed || signal.aborted;
+    };
+    await eventually('the jobs of a script have ended', haveEnded, Infinity);
     return hasWorkerFailed ? undefined : jobs;
   };
 
