@@ -11,8 +11,6 @@ import { OFFLINE_AWS } from './offline-aws.ts';
 import { type CommandResult, Program } from './program.ts';
 
 export const root = join(import.meta.dirname, '..', '..');
-/** A log line that is caused only by a busy machine. */
-const STALLED = /^.*"msg":"this process was stalled.*\n/gm;
 const SLOW_START_MS = 55_000;
 
 export type App = 'standalone' | 'node' | 'consensus' | 'storage' | 'gateway' | 'backup';
@@ -67,9 +65,8 @@ export class Member {
   }
 
   /** Runs a node that is expected not to start. */
-  static async startFails(options: MemberOptions): Promise<CommandResult> {
-    const { code, output } = await new Member(options).#program.ended;
-    return { code, output: output.replaceAll(STALLED, '') };
+  static startFails(options: MemberOptions): Promise<CommandResult> {
+    return new Member(options).#program.ended;
   }
 
   get rest(): string {

@@ -15,12 +15,13 @@ export interface CommandResult {
 
 const TAIL_CHARS = 4_000;
 const WAIT_MS = 90_000;
+const STALLED = /^.*"msg":"this process was stalled.*\n/gm;
 
 export class Program implements AsyncDisposable {
   readonly child: ChildProcess;
   /** Resolves with the exit code, which is null after a signal. */
   readonly exited: Promise<number | null>;
-  /** Resolves when the output is complete too. */
+  /** Resolves when the output is complete too. Omits the warnings that only a busy machine causes. */
   readonly ended: Promise<CommandResult>;
   /** Both stdout and stderr. */
   output = '';
@@ -36,7 +37,7 @@ export class Program implements AsyncDisposable {
     this.exited = once(this.child, 'exit').then(() => this.child.exitCode);
     this.ended = once(this.child, 'close').then(() => ({
       code: this.child.exitCode,
-      output: this.output,
+      output: this.output.replaceAll(STALLED, ''),
     }));
   }
 
