@@ -197,13 +197,6 @@ class FaultyFile implements DiskFile {
   }
 }
 
-/** A hook that fails the operation with this number. */
-export function failOperation(number: number, code: DiskErrorCode): DiskHook {
-  return (operation) => {
-    if (operation.number === number) throw new DiskError(code, `injected at operation ${number}`);
-  };
-}
-
 /** Fails the next operation of this kind whose path contains `pathPart`, once. */
 export function failNext(kind: DiskOperationKind, code: DiskErrorCode, pathPart = ''): DiskHook {
   let done = false;

@@ -5,7 +5,7 @@
 export { answerControl } from './answer-control.ts';
 export { diskConformance } from './disk-conformance.ts';
 export type { DiskHarness } from './disk-conformance.ts';
-export { failNext, failOperation, FaultyDisk, Gate, stallSyncs } from './disk-faults.ts';
+export { failNext, FaultyDisk, Gate, stallSyncs } from './disk-faults.ts';
 export type { DiskHook, DiskOperation, DiskOperationKind } from './disk-faults.ts';
 export { MemoryDisk, UNSYNCED_FATES } from './disk-memory.ts';
 export type { UnsyncedFate } from './disk-memory.ts';
@@ -22,6 +22,7 @@ export type { BusPair } from './bus-conformance.ts';
 export { hostileBytes } from './hostile-bytes.ts';
 export type { HostileDecoder } from './hostile-bytes.ts';
 export { MemoryEngineFiles, MemoryIncomingFiles } from './engine-files-memory.ts';
+export { openMemoryEngine } from './engine-memory.ts';
 export { eventually, LocalCluster, realClock, realTimers } from './local-cluster.ts';
 export type { LocalClusterOptions, MemberStores } from './local-cluster.ts';
 export { amount, IS_CI, longTest, some } from './evidence.ts';
@@ -52,18 +53,15 @@ export {
   type GivenUp,
   type Violation,
 } from './linearizability/linearizability.ts';
-export {
-  decodeHistory,
-  encodeHistory,
-  HistoryError,
-  type DeleteOperation,
-  type GetOperation,
-  type History,
-  type NotApplied,
-  type Operation,
-  type PutOperation,
-  type Unknown,
-  type WriteCondition,
+export type {
+  DeleteOperation,
+  GetOperation,
+  History,
+  NotApplied,
+  Operation,
+  PutOperation,
+  Unknown,
+  WriteCondition,
 } from './linearizability/history.ts';
 export type { ToldAct, ToldStep } from './linearizability/acts.ts';
 export { carriedOut, type Entry, holdAll, replay } from './linearizability/entry-model.ts';

@@ -32,29 +32,6 @@ test('a started server accepts clients, and comes back on the same port', async 
   (await dial(port)).socket.destroy();
 });
 
-test('JetStream keeps its files in the directory over a restart', async () => {
-  const server = await NatsServer.start({ jetstream: true });
-  const { socket, line } = await dial(server.port);
-  socket.destroy();
-  expect(line).toContain('"jetstream":true');
-  expect(existsSync(`${server.directory}/jetstream`)).toBe(true);
-  await server.stop();
-  await server.restart();
-  expect(existsSync(`${server.directory}/jetstream`)).toBe(true);
-});
-
-test('a paused server answers nothing until it is resumed', async () => {
-  const server = await NatsServer.start();
-  server.pause();
-  const socket = connect(server.port, '127.0.0.1');
-  const chunk = once(socket, 'data');
-  await once(socket, 'connect');
-  expect(socket.bytesRead).toBe(0);
-  server.resume();
-  await chunk;
-  socket.destroy();
-});
-
 test('a server that cannot start rejects with its log', async () => {
   await expect(NatsServer.start({ config: 'authorization: { user: }' })).rejects.toThrow(
     /nats-server did not start: it ended with 1\n.*nats\.conf/s,

@@ -11,12 +11,13 @@ import {
   ManualTimers,
   MemoryManifest,
   MemorySegmentStore,
+  openMemoryEngine,
   plain,
   positionAt,
   UNLEVELED_KEYS,
 } from '@kvstore/testing';
 import { lsmConfig, type LsmConfig } from './lsm-config.ts';
-import { LsmEngine } from './lsm-engine.ts';
+import type { LsmEngine } from './lsm-engine.ts';
 import { SegmentError } from './segment/segment-error.ts';
 import { ManifestError } from './version/manifest-error.ts';
 
@@ -34,13 +35,11 @@ class Bench {
   #release: (() => void) | undefined;
 
   open(config: Partial<LsmConfig> = {}): Promise<LsmEngine> {
-    return LsmEngine.open({
-      config: lsmConfig(config),
+    return openMemoryEngine({
+      config,
       segments: this.segments,
       manifest: this.manifest,
-      recovered: this.manifest.state,
       timers: this.timers,
-      label: 'test',
       keys: UNLEVELED_KEYS,
       onGarbage: () => void this.garbageReports++,
       progress: this.progress,

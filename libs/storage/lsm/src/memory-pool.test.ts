@@ -1,14 +1,7 @@
 import { encodeUtf8 } from '@kvstore/std';
-import {
-  forSeeds,
-  ManualTimers,
-  MemoryManifest,
-  MemorySegmentStore,
-  positionAt,
-} from '@kvstore/testing';
+import { forSeeds, MemorySegmentStore, openMemoryEngine, positionAt } from '@kvstore/testing';
 import { WHOLE_KEYS } from './key-rules.ts';
-import { lsmConfig } from './lsm-config.ts';
-import { LsmEngine } from './lsm-engine.ts';
+import type { LsmEngine } from './lsm-engine.ts';
 
 const MEMTABLE_BYTES = 10_000;
 const CACHE_BYTES_MIN = 1_000;
@@ -16,19 +9,11 @@ const POOL_BYTES = 4 * MEMTABLE_BYTES + CACHE_BYTES_MIN;
 const KEYS = 600;
 
 function open(poolBytes: number, segments = new MemorySegmentStore()): Promise<LsmEngine> {
-  const manifest = new MemoryManifest();
   const sizes = { memtableBytes: MEMTABLE_BYTES, blockCacheBytes: CACHE_BYTES_MIN, poolBytes };
-  return LsmEngine.open({
-    config: lsmConfig({ ...sizes, numMemtables: 2, blockBytes: 400 }),
+  return openMemoryEngine({
+    config: { ...sizes, numMemtables: 2, blockBytes: 400 },
     segments,
-    manifest,
-    recovered: manifest.state,
-    timers: new ManualTimers(),
-    label: 'test',
     keys: WHOLE_KEYS,
-    onFatal: (error) => {
-      throw error;
-    },
   });
 }
 

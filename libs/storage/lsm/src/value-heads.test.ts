@@ -1,7 +1,6 @@
-import { ManualTimers, MemoryManifest, MemorySegmentStore, positionAt } from '@kvstore/testing';
+import { openMemoryEngine, positionAt } from '@kvstore/testing';
 import type { KeyRules } from './key-rules.ts';
-import { lsmConfig } from './lsm-config.ts';
-import { LsmEngine } from './lsm-engine.ts';
+import type { LsmEngine } from './lsm-engine.ts';
 
 const STATE_KEY = Uint8Array.of(0);
 const VERSIONS = 1;
@@ -27,19 +26,7 @@ const valueOf = (revision: number) => Uint8Array.from({ length: 3_000 }, (_, at)
 let engine: LsmEngine;
 
 beforeEach(async () => {
-  const manifest = new MemoryManifest();
-  engine = await LsmEngine.open({
-    config: lsmConfig({ blockCacheBytes: 0 }),
-    segments: new MemorySegmentStore(),
-    manifest,
-    recovered: manifest.state,
-    timers: new ManualTimers(),
-    label: 'test',
-    keys: RULES,
-    onFatal: (error) => {
-      throw error;
-    },
-  });
+  engine = await openMemoryEngine({ config: { blockCacheBytes: 0 }, keys: RULES });
 });
 afterEach(() => engine.close());
 

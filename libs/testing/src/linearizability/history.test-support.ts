@@ -1,11 +1,5 @@
 /** Short forms for histories in tests: client, time, operation and answer in one line each. */
-import type {
-  DeleteOperation,
-  GetOperation,
-  Operation,
-  PutOperation,
-  WriteCondition,
-} from './history.ts';
+import type { DeleteOperation, GetOperation, Operation, PutOperation } from './history.ts';
 
 export type Times = readonly [call: number, returned: number];
 
@@ -21,21 +15,12 @@ export class ClientScript {
     this.#key = key;
   }
 
-  put(
-    times: Times,
-    value: string,
-    result: PutOperation['result'],
-    condition?: WriteCondition,
-  ): PutOperation {
-    return { ...this.#common(times), kind: 'put', value, ...conditional(condition), result };
+  put(times: Times, value: string, result: PutOperation['result']): PutOperation {
+    return { ...this.#common(times), kind: 'put', value, result };
   }
 
-  delete(
-    times: Times,
-    result: DeleteOperation['result'],
-    condition?: WriteCondition,
-  ): DeleteOperation {
-    return { ...this.#common(times), kind: 'delete', ...conditional(condition), result };
+  delete(times: Times, result: DeleteOperation['result']): DeleteOperation {
+    return { ...this.#common(times), kind: 'delete', result };
   }
 
   get(times: Times, result: GetOperation['result']): GetOperation {
@@ -78,22 +63,5 @@ export function deleted(revision: number, existed?: boolean): DeleteOperation['r
   return { kind: 'deleted', revision, ...(existed !== undefined && { existed }) };
 }
 
-export function failed(
-  version: number,
-  modRevision: number,
-  revision: number,
-): PutOperation['result'] & DeleteOperation['result'] {
-  return { kind: 'condition-failed', version, modRevision, revision };
-}
-
 export const UNKNOWN = { kind: 'unknown', code: 'COMMIT_UNKNOWN' } as const;
 export const REFUSED = { kind: 'not-applied', code: 'NO_LEADER' } as const;
-export const IF_ABSENT: WriteCondition = { kind: 'absent' };
-
-export function ifMod(modRevision: number): WriteCondition {
-  return { kind: 'mod-revision', modRevision };
-}
-
-function conditional(condition: WriteCondition | undefined): { condition?: WriteCondition } {
-  return condition === undefined ? {} : { condition };
-}

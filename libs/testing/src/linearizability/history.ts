@@ -1,7 +1,6 @@
 /**
  * The history that clients recorded: one record per operation, with the times of its call and its
- * return on one monotonic clock. It is stored as JSON lines, so that a failed run can be checked
- * again.
+ * return on one monotonic clock.
  *
  * Invariants
  *   1. Every value is put by at most one operation. A write that is repeated with an idempotency
@@ -104,27 +103,6 @@ export interface Unknown {
 /** The input is not a valid history, so it cannot be checked. */
 export class HistoryError extends Error {
   override readonly name = 'HistoryError';
-}
-
-export function encodeHistory(history: History): string {
-  return history.map((operation) => `${JSON.stringify(operation)}\n`).join('');
-}
-
-/** Throws `HistoryError` with the number of the line. */
-export function decodeHistory(text: string): Operation[] {
-  return text.split('\n').flatMap((line, at) => (line === '' ? [] : [decodeLine(line, at + 1)]));
-}
-
-function decodeLine(line: string, number: number): Operation {
-  let value: unknown;
-  try {
-    value = JSON.parse(line);
-  } catch {
-    throw new HistoryError(`line ${number} is not JSON`);
-  }
-  const flaw = flawOf(value);
-  if (flaw !== undefined) throw new HistoryError(`line ${number}: ${flaw}`);
-  return value as Operation;
 }
 
 /** Throws `HistoryError` if the history breaks an invariant on which the checker relies. */

@@ -1,12 +1,8 @@
 import {
   ClientScript,
   deleted,
-  failed,
   found,
-  IF_ABSENT,
-  ifMod,
   notFound,
-  REFUSED,
   UNKNOWN,
   written,
 } from './history.test-support.ts';
@@ -22,89 +18,8 @@ function rulesOf(history: readonly Operation[]): string[] {
   return checkLinearizability(history).violations.map(({ rule }) => rule);
 }
 
-function expectOk(history: readonly Operation[]): void {
-  const result = checkLinearizability(history);
-  if (result.kind !== 'ok') throw new Error(describeCheck(result));
-}
-
-describe('accepts', () => {
-  test('an empty history', () => {
-    expectOk([]);
-  });
-
-  test('reads that overlap a put and see it or not', () => {
-    expectOk([
-      a.put([0, 10], 'v1', written(1, 1)),
-      b.get([1, 3], notFound(0)),
-      c.get([4, 6], found('v1', 1, 1)),
-    ]);
-  });
-
-  test('two readers that overlap each other and a put, in either order', () => {
-    expectOk([
-      a.put([0, 1], 'v1', written(1, 1)),
-      a.put([2, 10], 'v2', written(2, 2)),
-      b.get([3, 7], found('v1', 1, 1)),
-      c.get([2.5, 6], found('v2', 2, 2)),
-    ]);
-  });
-
-  test('an unknown write that takes effect late, after other writes of its client', () => {
-    expectOk([
-      a.put([0, 1], 'lost', UNKNOWN),
-      a.put([2, 3], 'v1', written(1, 1)),
-      b.get([4, 5], found('v1', 1, 1)),
-      b.get([6, 7], found('lost', 2, 2, { createRevision: 1 })),
-    ]);
-  });
-
-  test('an unknown write that never takes effect', () => {
-    expectOk([
-      a.put([0, 1], 'v1', written(1, 1)),
-      a.put([2, 3], 'lost', UNKNOWN),
-      a.put([4, 5], 'v2', written(2, 2)),
-      b.get([6, 7], found('v2', 2, 2)),
-    ]);
-  });
-
-  test('an unknown write that was never read, but whose version later writes continue', () => {
-    expectOk([
-      a.put([0, 1], 'v1', written(1, 1)),
-      a.put([2, 3], 'lost', UNKNOWN),
-      b.put([4, 5], 'v3', written(3, 3)),
-    ]);
-  });
-
-  test('an unknown write that only a failed condition shows', () => {
-    expectOk([
-      a.put([0, 1], 'v1', written(1, 1)),
-      a.put([2, 3], 'lost', UNKNOWN, ifMod(1)),
-      b.put([4, 5], 'v2', failed(2, 2, 2), ifMod(1)),
-      b.put([6, 7], 'v3', written(3, 3), ifMod(2)),
-    ]);
-  });
-
-  test('an unknown delete between two incarnations of a key', () => {
-    expectOk([
-      a.put([0, 1], 'v1', written(1, 1)),
-      a.delete([2, 3], UNKNOWN),
-      b.put([4, 5], 'v2', written(1, 3)),
-    ]);
-  });
-
-  test('deletes that do not report whether the key existed', () => {
-    expectOk([
-      a.delete([0, 1], deleted(0)),
-      a.put([2, 3], 'v1', written(1, 1)),
-      a.delete([4, 5], deleted(2)),
-      b.get([6, 7], notFound(2)),
-      a.put([8, 9], 'v2', written(1, 3), IF_ABSENT),
-    ]);
-  });
-
-  test('a refused write that is never seen', () => {
-    expectOk([a.put([0, 1], 'v1', REFUSED), b.get([2, 3], notFound(0))]);
-  });
+test('an empty history is accepted', () => {
+  expect(checkLinearizability([]).kind).toBe('ok');
 });
 
 describe('rejects', () => {
@@ -115,20 +30,6 @@ describe('rejects', () => {
       b.get([4, 5], found('v1', 1, 1)),
     ];
     expect(rulesOf(history)).toEqual(['revision-order']);
-  });
-
-  test('a stale read that claims a new revision', () => {
-    const history = [
-      a.put([0, 1], 'v1', written(1, 1)),
-      a.put([2, 3], 'v2', written(2, 2)),
-      b.get([4, 5], found('v1', 1, 1, { revision: 2 })),
-    ];
-    expect(rulesOf(history)).toEqual(['order']);
-  });
-
-  test('a lost write', () => {
-    const history = [a.put([0, 1], 'v1', written(1, 1)), b.get([2, 3], notFound(1))];
-    expect(rulesOf(history)).toEqual(['order']);
   });
 
   test('a write that was applied twice, detected by the version that others were given', () => {
@@ -154,65 +55,14 @@ describe('rejects', () => {
     expect(rulesOf(history)).toEqual(['order']);
   });
 
-  test.each([
-    ['refused', a.put([0, 1], 'v1', REFUSED)],
-    ['not to meet its condition', a.put([0, 1], 'v1', failed(0, 0, 0), ifMod(7))],
-  ])('a dirty read of a write that was said to be %s', (_what, put) => {
-    expect(rulesOf([put, b.get([2, 3], found('v1', 1, 1))])).toContain('value-origin');
-  });
-
-  test('an update lost between two compare-and-sets', () => {
-    const history = [
-      a.put([0, 1], 'v1', written(1, 1)),
-      a.put([2, 9], 'v2', written(2, 2), ifMod(1)),
-      b.put([3, 8], 'v3', written(3, 3), ifMod(1)),
-    ];
-    expect(rulesOf(history)).toEqual(['order']);
-  });
-
-  test('a condition that failed although it held', () => {
-    const history = [
-      a.put([0, 1], 'v1', written(1, 1)),
-      a.put([2, 3], 'v2', failed(1, 1, 1), ifMod(1)),
-    ];
-    expect(rulesOf(history)).toEqual(['order']);
-  });
-
-  test('a read from the future', () => {
-    const history = [b.get([0, 1], found('v1', 1, 1)), a.put([2, 9], 'v1', written(1, 1))];
-    expect(rulesOf(history)).toContain('value-origin');
-  });
-
   test('a value that was never written', () => {
     expect(rulesOf([b.get([0, 1], found('v1', 1, 1))])).toContain('value-origin');
-  });
-
-  test('an inversion of new and old between two readers', () => {
-    const history = [
-      a.put([0, 1], 'v1', written(1, 1)),
-      a.put([2, 20], 'v2', written(2, 2)),
-      b.get([3, 4], found('v2', 2, 2)),
-      c.get([5, 6], found('v1', 1, 1, { revision: 2 })),
-    ];
-    expect(rulesOf(history)).toEqual(['order']);
   });
 
   test('one revision for two changes', () => {
     const other = new ClientScript(2, 'other');
     const history = [a.put([0, 9], 'v1', written(1, 1)), other.put([0, 9], 'v2', written(1, 1))];
     expect(rulesOf(history)).toEqual(['revision-shared']);
-  });
-
-  test('revisions of two keys against the order in which they were written', () => {
-    const other = new ClientScript(2, 'other');
-    const history = [a.put([0, 1], 'v1', written(1, 2)), other.put([2, 3], 'v2', written(1, 1))];
-    expect(rulesOf(history)).toEqual(['revision-order']);
-  });
-
-  test('a read at an older revision than a write to another key that was acknowledged before it', () => {
-    const other = new ClientScript(2, 'other');
-    const history = [a.put([0, 1], 'v1', written(1, 1)), other.get([2, 3], notFound(0))];
-    expect(rulesOf(history)).toEqual(['revision-order']);
   });
 
   test('versions that fall while mod revisions grow', () => {

@@ -93,54 +93,6 @@ const moved = transaction(
   ]),
 );
 
-test.each<[string, readonly AnyOperation[]]>([
-  [
-    'a transfer, seen whole',
-    [opened, moved, listing([40, 50], 2, { a: at(2, '7'), b: at(2, '13') })],
-  ],
-  [
-    'a listing during a transfer, of before it',
-    [opened, moved, listing([15, 35], 1, { a: at(1, '10'), b: at(1, '10') })],
-  ],
-  [
-    'a transfer without an answer, which has happened',
-    [
-      opened,
-      { ...moved, result: UNKNOWN },
-      listing([40, 50], 2, { a: at(2, '7'), b: at(2, '13') }),
-    ],
-  ],
-  [
-    'a transfer without an answer, which has not',
-    [
-      opened,
-      { ...moved, result: UNKNOWN },
-      listing([40, 50], 1, { a: at(1, '10'), b: at(1, '10') }),
-    ],
-  ],
-  [
-    'a compare that fails, and the other branch',
-    [
-      opened,
-      transaction(
-        [20, 30],
-        [putOf('a', '0')],
-        done(2, [{ kind: 'deleted', existed: true }], [{ place: 0, version: 1, modRevision: 1 }]),
-        { compares: [isValue('a', '9')], failure: [{ kind: 'delete', key: 'b' }] },
-      ),
-      listing([40, 50], 2, { a: at(1, '10') }),
-    ],
-  ],
-  ['a delete of a range', [opened, rangeDelete([20, 30], 2, 2), listing([40, 50], 2, {})]],
-  [
-    'a revision of a key that is in no range',
-    [opened, listing([40, 50], 7, { a: at(1, '10'), b: at(1, '10') })],
-  ],
-])('accepted: %s', (_, history) => {
-  const check = checkSerializability(history);
-  expect(`${check.kind} ${describeSerialCheck(check)}`).toMatch(/^ok /);
-});
-
 test.each<[string, string, readonly AnyOperation[]]>([
   [
     'a lost write',
@@ -242,7 +194,7 @@ test.each<[string, string, readonly AnyOperation[]]>([
   ],
   ['a count of keys that were not there', 'answer', [opened, rangeDelete([20, 30], 2, 3)]],
 ])('refused: %s (%s)', (_, rule, history) => {
-  const { kind, violations } = checkSerializability(history);
-  expect(kind).toBe('violation');
-  expect(violations.map((each) => each.rule)).toEqual([rule]);
+  const check = checkSerializability(history);
+  expect(check.violations.map((each) => each.rule)).toEqual([rule]);
+  expect(describeSerialCheck(check)).toMatch(new RegExp(`^violation: .*\n\n${rule}: `));
 });

@@ -1,9 +1,14 @@
 /** The engine with its compactions, over files in memory. */
 import { encodeUtf8, type Timers } from '@kvstore/std';
-import { ManualTimers, MemoryManifest, MemorySegmentStore, positionAt } from '@kvstore/testing';
+import {
+  ManualTimers,
+  MemoryManifest,
+  MemorySegmentStore,
+  openMemoryEngine,
+  positionAt,
+} from '@kvstore/testing';
 import { WHOLE_KEYS } from '../key-rules.ts';
-import { lsmConfig } from '../lsm-config.ts';
-import { LsmEngine } from '../lsm-engine.ts';
+import type { LsmEngine } from '../lsm-engine.ts';
 
 const bytes = encodeUtf8;
 const text = (value: Uint8Array | undefined): string | undefined =>
@@ -16,13 +21,11 @@ class Bench {
   readonly fatal: Error[] = [];
 
   open(timers: Timers = this.timers): Promise<LsmEngine> {
-    return LsmEngine.open({
-      config: lsmConfig({ levelZeroSegments: 3, segmentBytes: 500, blockBytes: 100 }),
+    return openMemoryEngine({
+      config: { levelZeroSegments: 3, segmentBytes: 500, blockBytes: 100 },
       segments: this.segments,
       manifest: this.manifest,
-      recovered: this.manifest.state,
       timers,
-      label: 'test',
       keys: WHOLE_KEYS,
       onFatal: (error) => void this.fatal.push(error),
     });

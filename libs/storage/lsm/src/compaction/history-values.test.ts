@@ -1,9 +1,8 @@
 /** Values of older versions move to value files, so that the newest versions are stored close together. */
 import { ByteWriter } from '@kvstore/std';
-import { ManualTimers, MemoryManifest, MemorySegmentStore, positionAt } from '@kvstore/testing';
+import { MemoryManifest, MemorySegmentStore, openMemoryEngine, positionAt } from '@kvstore/testing';
 import type { KeyRules } from '../key-rules.ts';
-import { lsmConfig } from '../lsm-config.ts';
-import { LsmEngine } from '../lsm-engine.ts';
+import type { LsmEngine } from '../lsm-engine.ts';
 import { VALUE_LEVEL, type SegmentMetadata } from '../segment/segment-metadata.ts';
 
 const VERSIONS = 1;
@@ -26,23 +25,17 @@ class Bench {
   revision = 0;
 
   async open(): Promise<void> {
-    this.engine = await LsmEngine.open({
-      config: lsmConfig({
+    this.engine = await openMemoryEngine({
+      config: {
         levelZeroSegments: 3,
         segmentBytes: 4_000,
         blockBytes: 500,
         memtableBytes: 40_000,
         valueFileBytes: 40_000,
-      }),
+      },
       segments: this.segments,
       manifest: this.manifest,
-      recovered: this.manifest.state,
-      timers: new ManualTimers(),
-      label: 'test',
       keys: KEYS,
-      onFatal: (error) => {
-        throw error;
-      },
     });
   }
 

@@ -7,12 +7,12 @@ import {
   ManualTimers,
   MemoryManifest,
   MemorySegmentStore,
+  openMemoryEngine,
   positionAt,
   some,
 } from '@kvstore/testing';
 import type { KeyRules } from '../key-rules.ts';
-import { lsmConfig } from '../lsm-config.ts';
-import { LsmEngine } from '../lsm-engine.ts';
+import type { LsmEngine } from '../lsm-engine.ts';
 import type { SegmentMetadata } from '../segment/segment-metadata.ts';
 import { mergeParts } from './merge-parts.ts';
 
@@ -48,17 +48,12 @@ function open(
   compactors: number,
 ): Promise<LsmEngine> {
   const sizes = { levelZeroSegments: 2, segmentBytes: 300, blockBytes: 100, valueThreshold: 20 };
-  return LsmEngine.open({
-    config: lsmConfig({ ...sizes, compactors }),
+  return openMemoryEngine({
+    config: { ...sizes, compactors },
     segments,
     manifest,
     timers,
-    recovered: manifest.state,
-    label: 'test',
     keys: KEYS,
-    onFatal: (error) => {
-      throw error;
-    },
   });
 }
 

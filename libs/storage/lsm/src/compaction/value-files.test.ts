@@ -1,9 +1,9 @@
 /** Large values in value files, which compactions leave alone until most of a file is not needed. */
 import { encodeUtf8 } from '@kvstore/std';
-import { ManualTimers, MemoryManifest, MemorySegmentStore, positionAt } from '@kvstore/testing';
+import { MemoryManifest, MemorySegmentStore, openMemoryEngine, positionAt } from '@kvstore/testing';
 import { WHOLE_KEYS } from '../key-rules.ts';
-import { lsmConfig, type LsmConfig } from '../lsm-config.ts';
-import { LsmEngine } from '../lsm-engine.ts';
+import type { LsmConfig } from '../lsm-config.ts';
+import type { LsmEngine } from '../lsm-engine.ts';
 import { VALUE_LEVEL, type SegmentMetadata } from '../segment/segment-metadata.ts';
 
 const KEYS = 40;
@@ -16,8 +16,8 @@ class Bench {
   readonly fatal: Error[] = [];
 
   open(config: Partial<LsmConfig> = {}): Promise<LsmEngine> {
-    return LsmEngine.open({
-      config: lsmConfig({
+    return openMemoryEngine({
+      config: {
         levelZeroSegments: 3,
         segmentBytes: 500,
         blockBytes: 100,
@@ -25,12 +25,9 @@ class Bench {
         valueThreshold: 100,
         valueFileBytes: 2_000,
         ...config,
-      }),
+      },
       segments: this.segments,
       manifest: this.manifest,
-      recovered: this.manifest.state,
-      timers: new ManualTimers(),
-      label: 'test',
       keys: WHOLE_KEYS,
       onFatal: (error) => void this.fatal.push(error),
     });

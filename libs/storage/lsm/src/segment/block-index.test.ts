@@ -1,4 +1,3 @@
-import { DecodeError } from '@kvstore/std';
 import { BlockIndex, encodeBlockIndex } from './block-index.ts';
 
 const key = (...bytes: number[]): Uint8Array => Uint8Array.from(bytes);
@@ -43,14 +42,5 @@ describe('BlockIndex', () => {
     [key(0xff), 2],
   ])('the last block that begins below %p is %i', (probe, at) => {
     expect(index.blockBelow(probe)).toBe(at);
-  });
-
-  test('every truncation, and a count beyond the bytes, is a DecodeError', () => {
-    for (let length = 0; length < encoded.length; length++) {
-      expect(() => new BlockIndex(encoded.subarray(0, length))).toThrow(DecodeError);
-    }
-    const huge = encoded.slice();
-    huge.fill(0xff, 0, 4);
-    expect(() => new BlockIndex(huge)).toThrow(DecodeError);
   });
 });

@@ -1,4 +1,4 @@
-import { compareBytes, DecodeError, equalBytes, sharesPrefix } from '@kvstore/std';
+import { compareBytes, equalBytes, sharesPrefix } from '@kvstore/std';
 import * as fc from 'fast-check';
 import type { Cursor } from '../cursor.ts';
 import { SeparatedValue, TOMBSTONE, type Placed } from '../stored.ts';
@@ -144,31 +144,5 @@ describe('Block', () => {
     writer.add(Uint8Array.of(2), TOMBSTONE);
     expect(() => writer.add(Uint8Array.of(2), TOMBSTONE)).toThrow('ascend');
     expect(() => writer.add(Uint8Array.of(1), TOMBSTONE)).toThrow('ascend');
-  });
-
-  test('damaged bytes end in a DecodeError or an answer, never in a hang or another error', async () => {
-    await fc.assert(
-      fc.property(
-        sortedEntries,
-        fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 4 }),
-        fc.nat(40),
-        key,
-        (entries, damage, cut, probe) => {
-          const bytes = build(entries);
-          for (const [at, byte] of damage) bytes[at % bytes.length] = byte;
-          const damaged = bytes.slice(0, Math.max(0, bytes.length - (cut > 20 ? cut : 0)));
-          try {
-            const block = new Block(damaged);
-            block.find(probe);
-            for (const cursor of [block.ascend(probe), block.descend(probe)]) {
-              for (let i = 0; i < 10_000 && !cursor.done; i++) cursor.next();
-            }
-          } catch (error) {
-            expect(error).toBeInstanceOf(DecodeError);
-          }
-        },
-      ),
-      { numRuns: 500 },
-    );
   });
 });

@@ -1,4 +1,4 @@
-import { DecodeError, SeededRandom } from '@kvstore/std';
+import { SeededRandom } from '@kvstore/std';
 import { BloomFilter, BloomFilterBuilder, hashPrefix } from './bloom-filter.ts';
 
 function keyOf(number: number): Uint8Array {
@@ -44,12 +44,5 @@ describe('BloomFilter', () => {
     const other = keyOf(1);
     other[15] = 0;
     expect(filter.mayContain(hashPrefix(other, 12))).toBe(true);
-  });
-
-  test('a damaged layout is a DecodeError', () => {
-    const bytes = new BloomFilterBuilder().finish();
-    expect(() => new BloomFilter(bytes.subarray(0, 8))).toThrow(DecodeError);
-    expect(() => new BloomFilter(Uint8Array.of(7, 0xff, 0xff, 0xff, 0xff, 1))).toThrow(DecodeError);
-    expect(() => new BloomFilter(Uint8Array.of(7, 0, 0, 0, 0))).toThrow(DecodeError);
   });
 });

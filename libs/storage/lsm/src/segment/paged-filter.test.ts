@@ -1,8 +1,7 @@
 import { encodeUtf8 } from '@kvstore/std';
-import { ManualTimers, MemoryManifest, MemorySegmentStore, positionAt } from '@kvstore/testing';
+import { MemorySegmentStore, openMemoryEngine, positionAt } from '@kvstore/testing';
 import { WHOLE_KEYS } from '../key-rules.ts';
-import { lsmConfig } from '../lsm-config.ts';
-import { LsmEngine } from '../lsm-engine.ts';
+import type { LsmEngine } from '../lsm-engine.ts';
 import { SegmentPart } from './segment-metadata.ts';
 import { PART_PAGE_BYTES } from './segment-store.ts';
 
@@ -16,19 +15,11 @@ let engine: LsmEngine;
 
 /** One segment, whose filter does not fit in the cache beside its index. */
 beforeEach(async () => {
-  const manifest = new MemoryManifest();
   segments = new MemorySegmentStore();
-  engine = await LsmEngine.open({
-    config: lsmConfig({ indexCacheBytes: 0.4 * FILTER_BYTES }),
+  engine = await openMemoryEngine({
+    config: { indexCacheBytes: 0.4 * FILTER_BYTES },
     segments,
-    manifest,
-    recovered: manifest.state,
-    timers: new ManualTimers(),
-    label: 'test',
     keys: WHOLE_KEYS,
-    onFatal(error) {
-      throw error;
-    },
   });
   for (let n = 0; n < KEYS; n++) engine.put(storedKey(n), Uint8Array.of(n));
   engine.endEntry(positionAt(1), 1);

@@ -1,8 +1,7 @@
 import { encodeUtf8 } from '@kvstore/std';
-import { ManualTimers, MemoryManifest, MemorySegmentStore, positionAt } from '@kvstore/testing';
+import { MemorySegmentStore, openMemoryEngine, positionAt } from '@kvstore/testing';
 import { WHOLE_KEYS } from '../key-rules.ts';
-import { lsmConfig } from '../lsm-config.ts';
-import { LsmEngine } from '../lsm-engine.ts';
+import type { LsmEngine } from '../lsm-engine.ts';
 import { SegmentPart } from './segment-metadata.ts';
 import { PART_PAGE_BYTES } from './segment-store.ts';
 
@@ -15,19 +14,11 @@ let engine: LsmEngine;
 
 /** The even keys, two in a block. No index fits in the cache. */
 async function fill(valueThreshold: number): Promise<void> {
-  const manifest = new MemoryManifest();
   segments = new MemorySegmentStore();
-  engine = await LsmEngine.open({
-    config: lsmConfig({ indexCacheBytes: 8_000, blockBytes: 64, valueThreshold }),
+  engine = await openMemoryEngine({
+    config: { indexCacheBytes: 8_000, blockBytes: 64, valueThreshold },
     segments,
-    manifest,
-    recovered: manifest.state,
-    timers: new ManualTimers(),
-    label: 'test',
     keys: WHOLE_KEYS,
-    onFatal(error) {
-      throw error;
-    },
   });
   for (let n = 0; n < KEYS; n += 2) engine.put(keyOf(n), valueOf(n));
   engine.endEntry(positionAt(1), 1);

@@ -1,8 +1,7 @@
 import { encodeUtf8 } from '@kvstore/std';
-import { ManualTimers, MemoryManifest, MemorySegmentStore, positionAt } from '@kvstore/testing';
+import { MemorySegmentStore, openMemoryEngine, positionAt } from '@kvstore/testing';
 import { WHOLE_KEYS } from '../key-rules.ts';
-import { lsmConfig } from '../lsm-config.ts';
-import { LsmEngine } from '../lsm-engine.ts';
+import type { LsmEngine } from '../lsm-engine.ts';
 
 /** 8 MB of values, which is far more than the cache and the reused buffer hold. */
 const KEYS = 4_000;
@@ -13,19 +12,11 @@ let segments: MemorySegmentStore;
 let engine: LsmEngine;
 
 beforeEach(async () => {
-  const manifest = new MemoryManifest();
   segments = new MemorySegmentStore();
-  engine = await LsmEngine.open({
-    config: lsmConfig({ blockCacheBytes: 1024 * 1024 }),
+  engine = await openMemoryEngine({
+    config: { blockCacheBytes: 1024 * 1024 },
     segments,
-    manifest,
-    recovered: manifest.state,
-    timers: new ManualTimers(),
-    label: 'test',
     keys: WHOLE_KEYS,
-    onFatal(error) {
-      throw error;
-    },
   });
   for (let n = 0; n < KEYS; n++) engine.put(keyOf(n), valueOf(n));
   engine.endEntry(positionAt(1), 1);

@@ -1,7 +1,6 @@
 import { encodeUtf8 } from '@kvstore/std';
-import { MemoryManifest, MemorySegmentStore, ManualTimers, positionAt } from '@kvstore/testing';
-import { lsmConfig } from '../lsm-config.ts';
-import { LsmEngine } from '../lsm-engine.ts';
+import { MemoryManifest, MemorySegmentStore, openMemoryEngine, positionAt } from '@kvstore/testing';
+import type { LsmEngine } from '../lsm-engine.ts';
 import { segmentChecksum } from './segment-metadata.ts';
 
 const bytes = encodeUtf8;
@@ -20,17 +19,11 @@ async function openThree(caches: number): Promise<{
   const manifest = new MemoryManifest();
   const config = { blockBytes: 128, blockCacheBytes: caches, indexCacheBytes: caches };
   const open = (): Promise<LsmEngine> =>
-    LsmEngine.open({
-      config: lsmConfig(config),
+    openMemoryEngine({
+      config,
       segments,
       manifest,
-      recovered: manifest.state,
-      timers: new ManualTimers(),
-      label: 'test',
       keys: { filters: [{ begins: [], leavesOut: 1 }] },
-      onFatal: (error) => {
-        throw error;
-      },
     });
   const engine = await open();
   for (const letter of ['a', 'm', 'z']) {
@@ -234,18 +227,10 @@ describe('SegmentReader', () => {
 
 test('a key that falls between two blocks reads neither, also without a filter', async () => {
   const segments = new MemorySegmentStore();
-  const manifest = new MemoryManifest();
-  const engine = await LsmEngine.open({
-    config: lsmConfig({ blockBytes: 1, blockCacheBytes: 0 }),
+  const engine = await openMemoryEngine({
+    config: { blockBytes: 1, blockCacheBytes: 0 },
     segments,
-    manifest,
-    recovered: manifest.state,
-    timers: new ManualTimers(),
-    label: 'test',
     keys: { filters: [{ begins: [], leavesOut: 'all' }] },
-    onFatal: (error) => {
-      throw error;
-    },
   });
   for (const key of ['b', 'd', 'f']) engine.put(bytes(key), bytes(key));
   engine.endEntry(positionAt(1), 1);

@@ -1,14 +1,15 @@
 import * as fc from 'fast-check';
 import { SeededRandom } from '@kvstore/std';
+import { amount } from '../evidence.ts';
 import { isLinearizableByBruteForce } from './brute-force.test-support.ts';
-import { encodeHistory, type Operation } from './history.ts';
+import type { Operation } from './history.ts';
 import { ABSENT } from './key-state.ts';
 import { revisionsTaken, stepsOf } from './key-steps.ts';
 import { checkLinearizability, describeCheck } from './linearizability.ts';
 import { searchOrder } from './order-search.ts';
 import { simulate } from './simulated-store.test-support.ts';
 
-const RUNS = 20_000;
+const RUNS = amount(3_000, 20_000);
 
 /** Changes one number of one operation slightly, or exchanges two answers of the same kind. */
 function disturb(history: readonly Operation[], random: SeededRandom): Operation[] {
@@ -80,7 +81,7 @@ test('a key has an order exactly when trying all of them finds one', async () =>
     const bounds = { taken: revisionsTaken(steps), configurationsMax: 100_000 };
     const { kind } = searchOrder(steps, ABSENT, bounds);
     if (kind !== (expected ? 'order' : 'no-order')) {
-      throw new Error(`brute force: ${expected}, search: ${kind}\n${encodeHistory(history)}`);
+      throw new Error(`brute force: ${expected}, search: ${kind}\n${JSON.stringify(history)}`);
     }
     return expected;
   });
@@ -92,7 +93,7 @@ test('rules and search together accept exactly what trying all orders of the sto
     const result = checkLinearizability(history);
     if (result.kind !== (expected ? 'ok' : 'violation')) {
       throw new Error(
-        `brute force: ${expected}\n${describeCheck(result)}\n${encodeHistory(history)}`,
+        `brute force: ${expected}\n${describeCheck(result)}\n${JSON.stringify(history)}`,
       );
     }
     return expected;
