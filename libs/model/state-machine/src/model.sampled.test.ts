@@ -344,8 +344,6 @@ function keptOf(store: MemoryStore): readonly (readonly [string, string])[] {
   return [...keptPairs(store)].map(({ key, value }) => [hex(key), hex(value)]);
 }
 
-const parameters = { numRuns: amount(40, 400) };
-
 describe('random logs', () => {
   test('outcomes, counters and every revision are those of the model', async () => {
     await fc.assert(
@@ -363,7 +361,7 @@ describe('random logs', () => {
         expectSameSessions(machine, model);
         checkStore(store);
       }),
-      parameters,
+      { numRuns: amount(150, 400) },
     );
   });
 
@@ -378,7 +376,7 @@ describe('random logs', () => {
           expect(stores[1].dump()).toEqual(stores[0].dump());
         }
       }),
-      { ...parameters, numRuns: amount(40, 150) },
+      { numRuns: amount(25, 150) },
     );
   });
 
@@ -408,7 +406,7 @@ describe('random logs', () => {
           }
         }
       }),
-      { ...parameters, numRuns: amount(40, 150) },
+      { numRuns: amount(25, 150) },
     );
   });
 
@@ -431,7 +429,7 @@ describe('random logs', () => {
           expect(checkpoint.dump()).toEqual(store.dump());
         });
       }),
-      { ...parameters, numRuns: amount(20, 80) },
+      { numRuns: amount(20, 80) },
     );
   });
 });

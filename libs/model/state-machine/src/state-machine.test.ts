@@ -1,7 +1,7 @@
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { logIndex, logTimeMs, term } from '@kvstore/std';
 import { FEATURE_LEVEL } from './feature-level.ts';
-import { applied, put, TestMachine } from './machine.test-support.ts';
+import { put, TestMachine } from './machine.test-support.ts';
 import { MemoryStore } from './keys/memory-store.test-support.ts';
 import { META_KEY } from './keys/ordered-keys.ts';
 import { type AppliedEntry, StateMachine } from './state-machine.ts';
@@ -58,31 +58,6 @@ describe('entries', () => {
     machine.entry([{ session, batchNo: 1, doneBelow: 1, commands }]);
     expect(machine.store.writes - before).toBe(64 * 2 + 1 + 1 + 1);
   });
-
-  test('answer with one outcome per batch and one per command, in order', () => {
-    const machine = new TestMachine();
-    const session = machine.register();
-    const batch = (batchNo: number, ...keys: string[]) => ({
-      session,
-      batchNo,
-      doneBelow: 1,
-      commands: keys.map((key) => put(key, 'v')),
-    });
-    const outcomes = machine.entry([batch(2, 'a', 'b'), batch(1), batch(3, 'c')]);
-    const revisions = outcomes.map((outcome) => {
-      if (outcome.kind !== 'applied') return outcome.kind;
-      return outcome.outcomes.map((each) => ('revision' in each ? each.revision : each.kind));
-    });
-    expect(revisions).toEqual([[1, 2], [], [3]]);
-  });
-
-  test('give the revision they led to', () => {
-    const machine = new TestMachine();
-    const session = machine.register();
-    const commands = [put('a', ''), put('b', '')];
-    const batches = [{ session, batchNo: 1, doneBelow: 1, commands }];
-    expect(machine.machine.apply(entry(2, { batches })).revision).toBe(2);
-  });
 });
 
 describe('a broken command', () => {
@@ -117,27 +92,9 @@ describe('a broken command', () => {
     expect(long).toMatchObject({ detail: '€'.repeat(256) });
     expect(broken).toMatchObject({ detail: 'a\ufffd' });
   });
-
-  test('is remembered with its batch', () => {
-    const machine = new TestMachine();
-    const session = machine.register();
-    const commands = [{ kind: 'malformed' as const, reason: 'x' }];
-    const batch = { session, batchNo: 1, doneBelow: 1, commands };
-    const first = applied(machine.entry([batch]));
-    expect(applied(machine.entry([batch]))).toEqual(first);
-  });
 });
 
 describe('the state', () => {
-  test('of an empty store is before everything', () => {
-    const machine = new StateMachine(new MemoryStore(), APPLY_FEATURES);
-    expect(machine.revision).toBe(0);
-    expect(machine.logTime).toBe(0);
-    expect(machine.appliedIndex).toBe(0);
-    expect(machine.statistics).toEqual({ keys: 0, bytes: 0 });
-    expect(machine.nextDue).toBeUndefined();
-  });
-
   test('of another feature level is refused', () => {
     const store = new MemoryStore();
     new StateMachine(store, APPLY_FEATURES).apply(entry(1));

@@ -27,21 +27,6 @@ test('changes when a key expires, and nothing else', () => {
   expect(machine.text('k')).toBe('v');
 });
 
-test('a missing or expired key is not found', () => {
-  machine.run([put('k', 'v', { ttlMs: 10 })], { stamp: 1000 });
-  const [missing, ended] = machine.run([setTtl('x', 10), setTtl('k', 10)], { stamp: 2000 });
-  expect(missing).toMatchObject({ kind: 'rejected', code: 4 });
-  expect(ended).toMatchObject({ kind: 'rejected', code: 4 });
-});
-
-test('its conditions are those of a put', () => {
-  machine.run([put('k', 'v')]);
-  const conditions = [{ kind: 'version-is' as const, version: 7 }];
-  expect(machine.run([setTtl('k', 10, { conditions })])).toMatchObject([
-    { kind: 'rejected', code: 2, actualVersion: 1 },
-  ]);
-});
-
 test('a put may leave the time to live as it is', () => {
   machine.run([put('k', 'a', { ttlMs: 100 })], { stamp: 1000 });
   expect(

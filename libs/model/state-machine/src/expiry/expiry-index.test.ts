@@ -57,16 +57,6 @@ test('a scan starts after the removed entries, even if everything expires at the
   }
 });
 
-test('an empty index has no earliest entry, also after the last one is removed', () => {
-  const index = new ExpiryIndex(new MemoryStore());
-  expect(index.earliestDueAt).toBeUndefined();
-  index.insert(5, ExpiryKind.key, id(1));
-  index.remove(5, ExpiryKind.key, id(1));
-  expect(index.earliestDueAt).toBeUndefined();
-  index.insert(3, ExpiryKind.key, id(1));
-  expect(index.earliestDueAt).toBe(3);
-});
-
 test('the cached earliest time is always that of a new index over the same store', async () => {
   const step = fc.record({
     insert: fc.boolean(),

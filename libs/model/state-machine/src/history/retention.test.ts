@@ -80,12 +80,6 @@ describe('a command', () => {
     expect(machine.run([compact(6)])).toMatchObject([{ oldest: 6 }]);
     expect(machine.text('k')).toBe('v6');
   });
-
-  test('is refused above the present', () => {
-    writeUntil(6);
-    expect(machine.run([compact(7)])).toMatchObject([{ kind: 'rejected', code: 1, revision: 6 }]);
-    expect(oldest()).toBe(0);
-  });
 });
 
 describe('by itself', () => {

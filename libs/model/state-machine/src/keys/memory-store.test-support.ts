@@ -3,6 +3,7 @@
  * Bytes that it returned turn to 0xEE at the next write.
  * Point lookups must fit the bloom filters of a real store.
  */
+/// <reference lib="esnext.typedarrays" />
 import { filterPrefixLengthOf } from '@kvstore/lsm';
 import { assert, compareBytes, equalBytes } from '@kvstore/std';
 import { cursorOver, shortestHead } from '@kvstore/testing';
@@ -118,7 +119,5 @@ export class MemoryStore implements OrderedStore {
 }
 
 export function hex(bytes: Uint8Array): string {
-  let text = '';
-  for (const byte of bytes) text += byte.toString(16).padStart(2, '0');
-  return text;
+  return bytes.toHex();
 }

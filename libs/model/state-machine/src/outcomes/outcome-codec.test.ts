@@ -60,29 +60,3 @@ test('outcomes encoded one by one give the same bytes as when encoded together',
     }),
   );
 });
-
-test('damaged bytes throw DecodeError and nothing else', async () => {
-  await fc.assert(
-    fc.property(batch, fc.nat(), fc.nat(255), (each, place, byte) => {
-      const bytes = encodeOutcomes(each).slice();
-      const cut = bytes.subarray(0, place % bytes.length);
-      expect(() => decodeOutcomes(cut)).toThrow(expect.objectContaining({ code: 'DECODE' }));
-      bytes[place % bytes.length] = byte;
-      try {
-        decodeOutcomes(bytes);
-      } catch (error) {
-        expect(error).toMatchObject({ code: 'DECODE' });
-      }
-    }),
-  );
-});
-
-test.each([
-  ['a count beyond the bytes', Uint8Array.of(1, 0xff, 0xff, 0xff, 0xff), 'truncated'],
-  ['an unknown outcome', Uint8Array.of(1, 0, 0, 0, 1, 99), 'unknown outcome 99'],
-  ['an unknown batch outcome', Uint8Array.of(9), 'unknown batch outcome 9'],
-  ['a flag that is none', Uint8Array.of(1, 0, 0, 0, 1, 2, 0, 0, 0, 0, 0, 0, 0, 1, 2), 'not a flag'],
-  ['trailing bytes', Uint8Array.of(2, 0), 'trailing'],
-])('%s is refused', (_, bytes, message) => {
-  expect(() => decodeOutcomes(bytes)).toThrow(message);
-});

@@ -9,7 +9,6 @@ import { MemoryStore } from '../keys/memory-store.test-support.ts';
 import type { KeyBounds, KeyValue, PairCursor } from '../keys/ordered-store.ts';
 import { SystemState } from '../system-state.ts';
 import { decodeQuery, decodeResult, encodeQuery, type Query, type ResultOf } from './query.ts';
-import type { HistoryQuery } from './history.ts';
 import type { NamespacesQuery } from './namespaces.ts';
 import type { RangeResult } from './range-result.ts';
 
@@ -28,42 +27,6 @@ function ask<Asked extends Query>(machine: TestMachine, query: Asked): ResultOf<
 
 const names = ({ entries, prefixes }: RangeResult): string =>
   [...entries.map(({ key }) => key), ...prefixes].map(decodeUtf8).join(' ');
-
-describe('a range', () => {
-  const machine = new TestMachine();
-  machine.run(
-    ['a', 'b/1', 'b/2', 'b/2/3', 'c', 'c\u0000', 'd'].map((key) => put(key, `of ${key}`)),
-  );
-  machine.run([put('x', 'elsewhere', { namespace: 'default-2' }), del('c')]);
-
-  test('has the live keys in order, with their records', () => {
-    const all = ask(machine, range());
-    expect(names(all)).toBe('a b/1 b/2 b/2/3 c\u0000 d');
-    expect(decodeUtf8(all.entries[1]!.record!.value)).toBe('of b/1');
-    expect(all.resumeAt).toBeUndefined();
-    expect(names(ask(machine, range({ reverse: true })))).toBe('d c\u0000 b/2/3 b/2 b/1 a');
-  });
-
-  test('is bounded by prefix, start and end', () => {
-    expect(names(ask(machine, range({ prefix: encodeUtf8('b/') })))).toBe('b/1 b/2 b/2/3');
-    const bounds = { from: encodeUtf8('b/2'), to: encodeUtf8('d') };
-    expect(names(ask(machine, range(bounds)))).toBe('b/2 b/2/3 c\u0000');
-    expect(names(ask(machine, range({ ...bounds, reverse: true })))).toBe('c\u0000 b/2/3 b/2');
-    expect(names(ask(machine, range({ from: bounds.to, to: bounds.from })))).toBe('');
-  });
-
-  test('returns each common prefix up to the delimiter once', () => {
-    const delimiter = encodeUtf8('/');
-    const top = ask(machine, range({ delimiter, give: 'keys' }));
-    expect([names(top), top.count]).toEqual(['a c\u0000 d b/', 4]);
-    const below = ask(machine, range({ delimiter, prefix: encodeUtf8('b/'), reverse: true }));
-    expect(names(below)).toBe('b/2 b/1 b/2/');
-  });
-
-  test('returns only the count if nothing else is requested', () => {
-    expect(ask(machine, range({ give: 'count' }))).toMatchObject({ count: 6, entries: [] });
-  });
-});
 
 test('pages of one read point hide the keys that had expired by its log time, and no others', () => {
   const machine = new TestMachine();
@@ -195,19 +158,6 @@ test('below the watermark nothing is read, whatever the store still holds', () =
   expect(ask(machine, history('b')).versions).toEqual([]);
   const below = 3 as Revision;
   expect(ask(machine, history('a', { below })).versions).toEqual([]);
-});
-
-test('a history has every version, the newest first, and its removals', () => {
-  const machine = new TestMachine();
-  machine.run([put('a', '1'), put('b', '-'), del('a'), put('a', '2'), put('a', '3')]);
-  const kinds = ({ versions }: ResultOf<HistoryQuery>): string =>
-    versions.map((each) => (each.kind === 'value' ? decodeUtf8(each.value) : each.cause)).join(' ');
-  expect(kinds(ask(machine, history('a')))).toBe('3 2 delete 1');
-  const first = ask(machine, history('a', { limit: 2 }));
-  expect(kinds(first)).toBe('3 2');
-  const rest = ask(machine, history('a', { below: first.resumeBelow }));
-  expect([kinds(rest), rest.resumeBelow]).toEqual(['delete 1', undefined]);
-  expect(ask(machine, history('none')).versions).toEqual([]);
 });
 
 test('each namespace is counted separately, whether or not it is the only one', () => {

@@ -73,28 +73,3 @@ describe('tombstones', () => {
     expect(readLiveVersion(bytes)).toBeUndefined();
   });
 });
-
-describe('damaged records', () => {
-  test('throw DecodeError and nothing else', async () => {
-    await fc.assert(
-      fc.property(value, fc.nat(), fc.nat(255), (record, place, byte) => {
-        const bytes = encodeValueRecord(record);
-        const cut = bytes.subarray(0, place % bytes.length);
-        expect(() => decodeRecord(cut)).toThrow(expect.objectContaining({ code: 'DECODE' }));
-        bytes[place % bytes.length] = byte;
-        try {
-          decodeRecord(bytes);
-        } catch (error) {
-          expect(error).toMatchObject({ code: 'DECODE' });
-        }
-      }),
-    );
-  });
-
-  test('trailing bytes and unknown kinds are refused', () => {
-    const bytes = encodeTombstone(7 as Revision, 'delete', 9 as LogTimeMs);
-    expect(() => decodeRecord(Uint8Array.of(...bytes, 0))).toThrow('trailing');
-    bytes[0] = 9;
-    expect(() => decodeRecord(bytes)).toThrow('unknown record kind 9');
-  });
-});

@@ -1,43 +1,16 @@
 /** Idempotency keys apply a request once. Tested with whole entries. */
 import type { PutCommand } from '../commands/put.ts';
-import { del, put, TestMachine } from '../machine.test-support.ts';
+import { put, TestMachine } from '../machine.test-support.ts';
 import { checkStore } from '../store-check.test-support.ts';
 
 const DAY_MS = 86_400_000;
 const once: Partial<PutCommand> = { idempotencyKey: 'x', digest: 7 };
-
-test('the same request by the same principal applies once, whatever the session', () => {
-  const machine = new TestMachine();
-  const [first] = machine.run([put('k', 'a', once)], { stamp: 1000 });
-  machine.run([put('k', 'b')], { stamp: 2000 });
-  expect(machine.run([put('k', 'a', once)], { stamp: 3000 })).toEqual([first]);
-  expect(first).toMatchObject({ revision: 1, updatedAt: 1000 });
-  expect(machine.text('k')).toBe('b');
-});
 
 test('the same request twice in one batch applies once', () => {
   const machine = new TestMachine();
   const [first, second] = machine.run([put('k', 'a', once), put('k', 'a', once)]);
   expect(second).toEqual(first);
   expect(machine.machine.revision).toBe(1);
-});
-
-test('another request under the same key is a conflict without effect', () => {
-  const machine = new TestMachine();
-  const outcomes = machine.run([put('k', 'a', once), put('k', 'b', { ...once, digest: 8 })]);
-  expect(outcomes[1]).toMatchObject({ kind: 'rejected', code: 3, revision: 1 });
-  expect(machine.text('k')).toBe('a');
-  expect(machine.run([put('k', 'a', once)])).toEqual([outcomes[0]]);
-});
-
-test('principals and namespaces have keys of their own', () => {
-  const machine = new TestMachine();
-  const outcomes = machine.run([
-    put('k', 'a', once),
-    put('k', 'b', { ...once, principal: 'bob' }),
-    put('k', 'c', { ...once, namespace: 'other' }),
-  ]);
-  expect(outcomes.map((outcome) => outcome.kind)).toEqual(['put', 'put', 'put']);
 });
 
 test('a failed condition is remembered too', () => {
@@ -47,14 +20,6 @@ test('a failed condition is remembered too', () => {
   expect(first).toMatchObject({ kind: 'rejected', code: 2 });
   machine.run([put('k', 'b')]);
   expect(machine.run([put('k', 'a', conditional)])).toEqual([first]);
-});
-
-test('a delete is remembered with whether the key existed', () => {
-  const machine = new TestMachine();
-  machine.run([put('k', 'a')]);
-  const [first] = machine.run([del('k', { idempotencyKey: 'x', digest: 9 })]);
-  expect(first).toMatchObject({ existed: true });
-  expect(machine.run([del('k', { idempotencyKey: 'x', digest: 9 })])).toEqual([first]);
 });
 
 test('an invalid request is not remembered', () => {

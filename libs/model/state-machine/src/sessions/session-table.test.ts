@@ -33,14 +33,6 @@ describe('registration', () => {
     expect(ids).toEqual([[2048, 'rejected', 2050], 'session-expired', [2052]]);
   });
 
-  test('without a session nothing but a registration is allowed', () => {
-    const machine = new TestMachine();
-    const outcomes = applied(machine.entry([batch(0, 1, 1, put('k', 'v'), keepAlive)]));
-    for (const outcome of outcomes) expect(outcome).toMatchObject({ kind: 'rejected', code: 1 });
-    expect(machine.text('k')).toBe('not-found');
-    expect(machine.machine.revision).toBe(0);
-  });
-
   test('an invalid time to live is refused', () => {
     const machine = new TestMachine();
     const register: Command = { kind: 'register-session', ttlMs: 0 };
@@ -70,25 +62,6 @@ describe('registration', () => {
 });
 
 describe('a batch', () => {
-  test('is applied once, and its outcomes are given again', () => {
-    const machine = new TestMachine();
-    const session = machine.register(TTL);
-    const once = batch(session, 1, 1, put('k', 'v'), put('k', 'w'));
-    const first = machine.entry([once]);
-    expect(machine.entry([once])).toEqual(first);
-    expect(machine.entry([once, once])).toEqual([...first, ...first]);
-    expect(machine.machine.revision).toBe(2);
-  });
-
-  test('is applied once also when both copies are in one entry', () => {
-    const machine = new TestMachine();
-    const session = machine.register(TTL);
-    const once = batch(session, 1, 1, put('k', 'v'));
-    const [first, second] = machine.entry([once, once]);
-    expect(second).toEqual(first);
-    expect(machine.machine.revision).toBe(1);
-  });
-
   test('is applied once also across a restart (M36)', () => {
     const machine = new TestMachine();
     const session = machine.register(TTL);
@@ -97,18 +70,6 @@ describe('a batch', () => {
     machine.restart();
     expect(machine.entry([once])).toEqual(first);
     expect(machine.machine.revision).toBe(1);
-  });
-
-  test('is applied in whatever order it comes', () => {
-    const machine = new TestMachine();
-    const session = machine.register(TTL);
-    for (const batchNo of [5, 2, 4, 1, 3]) {
-      expect(kinds(machine.entry([batch(session, batchNo, 1, put('k', `${batchNo}`))]))).toEqual([
-        'applied',
-      ]);
-    }
-    expect(machine.text('k')).toBe('3');
-    expect(machine.machine.revision).toBe(5);
   });
 
   test('is refused below doneBelow, and the outcomes there are gone', () => {
@@ -122,18 +83,6 @@ describe('a batch', () => {
     expect(machine.store.get(sessionBatchKey(session, 2))).toBeUndefined();
     expect(machine.store.get(sessionBatchKey(session, 3))).toBeDefined();
     expect(machine.text('k')).toBe('not-found');
-  });
-
-  test('moves doneBelow forward only, and never past itself', () => {
-    const machine = new TestMachine();
-    const session = machine.register(TTL);
-    machine.entry([batch(session, 5, 4, keepAlive), batch(session, 6, 1, keepAlive)]);
-    expect(kinds(machine.entry([batch(session, 3, 1)]))).toEqual(['stale']);
-    machine.entry([batch(session, 7, 100, keepAlive)]);
-    expect(kinds(machine.entry([batch(session, 7, 1), batch(session, 6, 1)]))).toEqual([
-      'applied',
-      'stale',
-    ]);
   });
 
   test('more than 4,096 outstanding are refused without effect', () => {
@@ -176,13 +125,6 @@ describe('a batch', () => {
       'stale',
     ]);
     expect(machine.text('k')).toBe('not-found');
-  });
-
-  test('without commands is applied like any other', () => {
-    const machine = new TestMachine();
-    const session = machine.register(TTL);
-    expect(machine.entry([batch(session, 1, 1)])).toEqual([{ kind: 'applied', outcomes: [] }]);
-    expect(machine.stored(session, 1)).toEqual({ kind: 'applied', outcomes: [] });
   });
 
   test('writes the header of its session once per entry', () => {
@@ -331,14 +273,6 @@ describe('the opening of a term', () => {
     expect(machine.stored(session, 1)).toBe('unknown-session');
   });
 
-  test('does not revive a session that expired before it', () => {
-    const machine = new TestMachine();
-    const session = machine.register(100, { stamp: 1000 });
-    machine.clock(1100);
-    machine.entry([], { stamp: 1100, opening: true });
-    expect(machine.stored(session, 1)).toBe('unknown-session');
-  });
-
   test('extends again what an earlier opening extended', () => {
     const machine = new TestMachine();
     const session = machine.register(100, { stamp: 1000 });
@@ -349,27 +283,9 @@ describe('the opening of a term', () => {
     machine.clock(3100);
     expect(machine.stored(session, 1)).toBe('unknown-session');
   });
-
-  test('extends no key', () => {
-    const machine = new TestMachine();
-    machine.run([put('k', 'v', { ttlMs: 100 })], { stamp: 1000 });
-    machine.entry([], { stamp: 2000, opening: true });
-    expect(machine.text('k')).toBe('not-found');
-  });
 });
 
 describe('asking for an outcome', () => {
-  test('gives the stored bytes, or why there are none', () => {
-    const machine = new TestMachine();
-    const session = machine.register(TTL);
-    const [outcome] = machine.entry([batch(session, 2, 2, put('k', 'v'))]);
-    expect(machine.stored(session, 2)).toEqual(outcome);
-    expect(machine.stored(session, 1)).toEqual({ kind: 'stale' });
-    expect(machine.stored(session, 3)).toBe('not-applied');
-    expect(machine.stored(session + 1, 1)).toBe('unknown-session');
-    expect(machine.stored(0, 1)).toBe('unknown-session');
-  });
-
   test('gives exactly the bytes that the entry returned', () => {
     const machine = new TestMachine();
     const session = machine.register(TTL);

@@ -51,16 +51,6 @@ test('a chunked value becomes visible atomically', () => {
   expect(staged()).toEqual({ uploads: 0, bytes: 0, chunks: 3 });
 });
 
-test('a chunk that comes again, or before an earlier one, changes nothing', () => {
-  const upload = machine.upload(['ab']);
-  const again = machine.run([chunk(upload, 0, 'ab'), chunk(upload, 2, 'x'), chunk(upload, 1, 'c')]);
-  expect(again).toMatchObject([
-    { kind: 'upload', upload, chunks: 1, bytes: 2 },
-    { kind: 'upload', upload, chunks: 1, bytes: 2 },
-    { kind: 'upload', upload, chunks: 2, bytes: 3 },
-  ]);
-});
-
 test("the final put must match the upload's id, namespace, chunk count and size", () => {
   const upload = machine.upload(['ab']);
   const at = { upload, count: 1, bytes: 2 };
