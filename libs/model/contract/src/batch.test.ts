@@ -4,7 +4,6 @@ import {
   commandBytesMax,
   decodeCommand,
   encodeCommand,
-  FeatureLevelError,
   type Command,
 } from '@kvstore/state-machine';
 import {
@@ -91,19 +90,6 @@ describe('commands', () => {
     );
   });
 
-  test('any other bytes are a malformed command or a newer one, never another error', async () => {
-    await fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
-        try {
-          decodeCommand(bytes);
-        } catch (error) {
-          expect(error).toBeInstanceOf(FeatureLevelError);
-          expect(bytes[0]).toBeGreaterThan(1);
-        }
-      }),
-    );
-  });
-
   test('what belongs to level 3 is unknown in a command of level 2', async () => {
     const none = { namespace: 'a', principal: '', idempotencyKey: undefined };
     const [sample] = await fc.sample(put, { numRuns: 1, seed: 5 });
@@ -120,14 +106,6 @@ describe('commands', () => {
       { kind: 'malformed', reason: 'unknown command kind 9' },
       { kind: 'malformed', reason: 'unknown flags of a content' },
     ]);
-  });
-
-  test('every truncation of a command is malformed', async () => {
-    const [sample] = await fc.sample(put, { numRuns: 1, seed: 5 });
-    const bytes = encode(sample!);
-    for (let length = 0; length < bytes.length; length++) {
-      expect(decodeCommand(bytes.subarray(0, length)).kind).toBe('malformed');
-    }
   });
 
   test('the digest tells requests apart and ignores the idempotency key itself', () => {

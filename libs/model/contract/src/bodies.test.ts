@@ -2,35 +2,9 @@
  * Tests the validation rules of individual message bodies. Round trips and damaged input are
  * covered in `hostile-bytes.test.ts`.
  */
-import { DecodeError, nodeId, revision } from '@kvstore/std';
-import { clusterTagOf, decodeControl, encodeControl } from './control.ts';
-import { decodeProposeReply } from './propose.ts';
-import { decodeReadIndexReply } from './read-index.ts';
-import { decodeReadReply, encodeReadReply } from './read.ts';
+import { nodeId } from '@kvstore/std';
+import { clusterTagOf } from './control.ts';
 import { busPermissions, Subjects } from './subjects.ts';
-
-const bytes = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text));
-
-test('numbers outside a closed set are refused', () => {
-  expect(() => decodeProposeReply(new Uint8Array([9]))).toThrow(DecodeError);
-  expect(() => decodeProposeReply(new Uint8Array([3, 77]))).toThrow(DecodeError);
-  expect(() => decodeReadIndexReply(new Uint8Array([9]))).toThrow(DecodeError);
-  expect(() =>
-    decodeReadReply(encodeReadReply({ status: 9 as 1, revision: revision(0), answers: [] })),
-  ).toThrow(DecodeError);
-});
-
-test('a control body that is not JSON is refused', () => {
-  expect(decodeControl(encodeControl({ process: 'x' }))).toEqual({ process: 'x' });
-  expect(() => decodeControl(bytes('{'))).toThrow(DecodeError);
-  expect(() => decodeControl(new Uint8Array([0xff]))).toThrow(DecodeError);
-});
-
-test('a control body that is not a JSON object is refused', () => {
-  for (const body of [null, 1, 'no-answer', []]) {
-    expect(() => decodeControl(encodeControl(body))).toThrow(DecodeError);
-  }
-});
 
 test('the tag of a cluster follows from its id and fits a frame', () => {
   expect(clusterTagOf('00000000-0000-2fff-0000-000000000000')).toBe(2);

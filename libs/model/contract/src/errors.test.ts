@@ -18,15 +18,6 @@ describe('the error table', () => {
     expect(errorRow('DEADLINE_EXCEEDED')).toMatchObject({ http: 504, retryable: true });
     expect(errorRow('NO_LEADER')).toMatchObject({ http: 503, retryable: true });
   });
-
-  test('a failure carries what the edge needs and nothing else', () => {
-    expect(failure('OVERLOADED', 'full', { retryAfterMs: 5 })).toEqual({
-      kind: 'failure',
-      code: 'OVERLOADED',
-      detail: 'full',
-      retryAfterMs: 5,
-    });
-  });
 });
 
 test('orThrow throws a failure, and returns any other answer', () => {

@@ -660,9 +660,11 @@ hostileBytes('command', {
   corpus,
 });
 
+/** A few commands show the framing. Each kind of command is damaged above. */
+const batched = commands.slice(1, 4);
 const writer = new ByteWriter();
-beginBatch(writer, { session: 5, batchNo: 2, doneBelow: 1, commands: commands.length });
-for (const each of commands) appendCommand(writer, (into) => encodeCommand(into, each));
+beginBatch(writer, { session: 5, batchNo: 2, doneBelow: 1, commands: batched.length });
+for (const each of batched) appendCommand(writer, (into) => encodeCommand(into, each));
 const batch = writer.finish();
 
 hostileBytes('batch', {

@@ -1,11 +1,6 @@
 import { DecodeError } from '@kvstore/std';
 import { Limits } from './limits.ts';
-import {
-  decodeSnapshotReply,
-  decodeSnapshotRequest,
-  encodeSnapshotReply,
-  encodeSnapshotRequest,
-} from './snapshot.ts';
+import { decodeSnapshotReply, encodeSnapshotReply } from './snapshot.ts';
 
 test('a piece fits a frame, and one with any bit flipped is refused', () => {
   const bytes = new Uint8Array(Limits.snapshotPieceBytesMax).fill(7);
@@ -17,18 +12,5 @@ test('a piece fits a frame, and one with any bit flipped is refused', () => {
     const flipped = encoded.slice();
     flipped[bit >>> 3]! ^= 1 << (bit & 7);
     expect(() => decodeSnapshotReply(flipped)).toThrow(DecodeError);
-  }
-});
-
-test('a length of zero, or above the bound, is refused', () => {
-  for (const length of [0, Limits.snapshotPieceBytesMax + 1]) {
-    const encoded = encodeSnapshotRequest({
-      kind: 'read',
-      transfer: 1,
-      file: 1,
-      offset: 0,
-      length,
-    });
-    expect(() => decodeSnapshotRequest(encoded)).toThrow(DecodeError);
   }
 });

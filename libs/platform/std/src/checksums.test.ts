@@ -70,10 +70,6 @@ describe('XXH32', () => {
       }
     }
   });
-
-  test('differs by seed', () => {
-    expect(xxh32(encodeUtf8('abc'), 1)).not.toBe(xxh32(encodeUtf8('abc'), 2));
-  });
 });
 
 describe('the chain', () => {

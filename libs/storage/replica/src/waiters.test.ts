@@ -1,46 +1,12 @@
-import { type Clock, logIndex, revision, type Timers } from '@kvstore/std';
+import { logIndex, revision } from '@kvstore/std';
+import { VirtualTime } from '@kvstore/testing';
 import { Waiters } from './waiters.ts';
-
-class HandTime implements Clock, Timers {
-  now = 0;
-  readonly #periodic = new Set<() => void>();
-
-  monotonicMs(): number {
-    return this.now;
-  }
-
-  wallMs(): number {
-    return this.now;
-  }
-
-  after(): never {
-    throw new Error('unused');
-  }
-
-  every(_periodMs: number, callback: () => void) {
-    this.#periodic.add(callback);
-    return { cancel: () => void this.#periodic.delete(callback) };
-  }
-
-  endOfTurn(): never {
-    throw new Error('unused');
-  }
-
-  get timers(): number {
-    return this.#periodic.size;
-  }
-
-  pass(ms: number): void {
-    this.now += ms;
-    for (const callback of Array.from(this.#periodic)) callback();
-  }
-}
 
 const at = (index: number, rev: number) => ({ index: logIndex(index), revision: revision(rev) });
 
 describe('waiters', () => {
   test('are called once both index and revision are reached', () => {
-    const time = new HandTime();
+    const time = new VirtualTime();
     const waiters = new Waiters(time, time);
     const called: string[] = [];
     waiters.add(at(5, 0), 100, (reached) => called.push(`index ${reached}`));
@@ -51,11 +17,11 @@ describe('waiters', () => {
     expect(called).toEqual(['index true']);
     waiters.notifyReached(at(6, 9));
     expect(called).toEqual(['index true', 'both true']);
-    expect(time.timers).toBe(0);
+    expect(time.hasTimers).toBe(false);
   });
 
   test('for a revision leave slots for those that wait for an index', () => {
-    const time = new HandTime();
+    const time = new VirtualTime();
     const waiters = new Waiters(time, time);
     let taken = 0;
     while (taken < 10_000 && waiters.add(at(0, 9), 100, () => undefined)) taken += 1;
@@ -65,13 +31,13 @@ describe('waiters', () => {
   });
 
   test('give up at their deadline and when the replica stops, and are bounded', () => {
-    const time = new HandTime();
+    const time = new VirtualTime();
     const waiters = new Waiters(time, time);
     const called: boolean[] = [];
     waiters.add(at(5, 0), 100, (reached) => called.push(reached));
-    time.pass(99);
+    time.goTo(99);
     expect(called).toEqual([]);
-    time.pass(1);
+    time.goTo(100);
     expect(called).toEqual([false]);
     let taken = 0;
     while (taken < 10_000 && waiters.add(at(5, 0), 100, (reached) => called.push(reached)))
@@ -79,6 +45,6 @@ describe('waiters', () => {
     expect(taken).toBe(4096);
     waiters.failAll();
     expect(called).toHaveLength(4097);
-    expect(time.timers).toBe(0);
+    expect(time.hasTimers).toBe(false);
   });
 });

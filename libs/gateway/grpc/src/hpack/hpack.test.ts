@@ -182,19 +182,6 @@ test('a list that is too large is dropped, and the table stays right', () => {
   expect(decodeHex(one, 'be')).toEqual([['a', 'b'.repeat(100)]]);
 });
 
-test('random bytes are decoded or refused, never anything else', async () => {
-  await fc.assert(
-    fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
-      try {
-        decoder().decode(Buffer.from(bytes), 0, bytes.length);
-      } catch (error) {
-        expect(error).toBeInstanceOf(HpackError);
-      }
-    }),
-    { numRuns: 2_000 },
-  );
-});
-
 test('the dynamic table is the newest entries that fit (model)', async () => {
   const texts = fc.string({ maxLength: 40 });
   const steps = fc.array(

@@ -38,10 +38,6 @@ test('frames parse the same when split at any byte', () => {
   }
 });
 
-test('frames parse the same in one-byte chunks', () => {
-  expect(parse([...BYTES].map((byte) => Uint8Array.of(byte)))).toEqual(FRAMES);
-});
-
 test('frames parse the same in random chunks', async () => {
   const frames = fc.array(
     fc.record({

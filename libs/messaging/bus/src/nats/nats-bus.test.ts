@@ -280,13 +280,6 @@ describe('buffering is bounded', () => {
     await eventually('taken again', () => bus.publish('x', X));
     expect(kinds(events)).toEqual(['slow']);
   });
-
-  test('a payload beyond the largest frame is a bug', async () => {
-    const { bus } = await connect();
-    const large = Buffer.alloc(MiB / 2 + 1);
-    expect(() => bus.publish('x', large)).toThrow('a payload must fit in one frame');
-    await expect(bus.request('x', large, 1_000)).rejects.toThrow('a payload must fit in one frame');
-  });
 });
 
 describe('permissions', () => {

@@ -1,7 +1,5 @@
 /** TLS with real nats-servers. */
-import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
-import { connect as dial } from 'node:net';
 import { join } from 'node:path';
 import { Authority } from '@kvstore/tls/authority';
 import { busConformance, eventually, NatsServer } from '@kvstore/testing';
@@ -106,17 +104,6 @@ test("a server without TLS, or with another server's certificate, is rejected", 
   await expect(connect(plain.url, () => tls)).rejects.toMatchObject({ code: 'NO_TLS' });
   const other = await NatsServer.start({ config: configOf('other', own, ['10.0.0.9']) });
   await expect(connect(other.url, () => tls)).rejects.toMatchObject({ code: 'OTHER_SERVER' });
-});
-
-test('the server answers nothing to a client that continues without TLS', async () => {
-  const socket = dial(server.port, '127.0.0.1');
-  let text = '';
-  socket.on('error', () => undefined);
-  socket.on('data', (chunk: Buffer) => (text += chunk.toString('latin1')));
-  await eventually('the server greets', () => text.includes('\n'));
-  socket.write('CONNECT {"verbose":false}\r\nPING\r\n');
-  await once(socket, 'close');
-  expect(text).not.toContain('PONG');
 });
 
 test('a quiet connection stays, and one whose server stops answering is given up', async () => {

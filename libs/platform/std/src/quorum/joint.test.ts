@@ -1,12 +1,11 @@
 /** Quorums of configurations against a naive model: subsets are counted, nothing is sorted. */
 import * as fc from 'fast-check';
-import type { NodeId } from '../index.ts';
-import { nodeIds } from './node-ids.test-support.ts';
+import { nodeId, type NodeId } from '../index.ts';
 import { JointQuorum } from './joint.ts';
 
-const ALL = nodeIds(9);
+const ALL = Array.from({ length: 9 }, (_, n) => nodeId(`n${n + 1}`));
 
-const group = (minLength: number) => fc.subarray(ALL, { minLength, maxLength: 7 });
+const group = (minLength: number) => fc.subarray(ALL, { minLength });
 const halves = fc.tuple(group(1), fc.oneof(fc.constant<NodeId[]>([]), group(1)));
 const values = fc.array(fc.nat(6), { minLength: ALL.length, maxLength: ALL.length });
 
