@@ -103,11 +103,11 @@ interface Report {
   };
 }
 
-/** The rules that each file breaks, as the check command would find them. */
+/** The rules that each file breaks by its own imports, as the check command would find them. */
 function rulesBroken(files: readonly string[]): ReadonlyMap<string, readonly string[]> {
   const { stdout } = spawnSync(
     join(root, 'node_modules/.bin/depcruise'),
-    ['--config', '.dependency-cruiser.cjs', '--output-type', 'json', ...files],
+    ['--config', '.dependency-cruiser.cjs', '--output-type', 'json', '--max-depth', '1', ...files],
     { cwd: root, encoding: 'utf8', maxBuffer: 64 * 1024 * 1024 },
   );
   const { violations } = (JSON.parse(stdout) as Report).summary;

@@ -151,20 +151,23 @@ test('for an older copy, recovery warns that writes may be missing, and keeps th
   expect(said).toContain('--older-copy --yes');
 });
 
-test('the volume of a Compose node gets the recipe for Compose, and is refused there without --member', async () => {
-  rmSync(dataDir, { recursive: true });
-  const env = { KVSTORE_CLUSTER: 'compose', KVSTORE_NODE_ID: 'node-2b' };
-  const node = await Member.start({ dataDir: directory.path, env });
-  await put(node, 'stored');
-  await node.stop();
-  asMember('node-2b');
-  const command = `docker compose run --rm --no-deps consensus-2 recover --data-dir ${dataDir} --member --yes`;
-  expect(await run({ isConfirmed: false })).toContain(`  docker compose down\n  ${command}\n`);
-  expect(await refusal({ isInCompose: true })).toContain(command);
-  expect(await run({ isInCompose: true, isMember: true })).toMatch(
-    /docker compose up --detach.*\n.*kvstore member add NODE/,
-  );
-});
+longTest()(
+  'the volume of a Compose node gets the recipe for Compose, and is refused there without --member',
+  async () => {
+    rmSync(dataDir, { recursive: true });
+    const env = { KVSTORE_CLUSTER: 'compose', KVSTORE_NODE_ID: 'node-2b' };
+    const node = await Member.start({ dataDir: directory.path, env });
+    await put(node, 'stored');
+    await node.stop();
+    asMember('node-2b');
+    const command = `docker compose run --rm --no-deps consensus-2 recover --data-dir ${dataDir} --member --yes`;
+    expect(await run({ isConfirmed: false })).toContain(`  docker compose down\n  ${command}\n`);
+    expect(await refusal({ isInCompose: true })).toContain(command);
+    expect(await run({ isInCompose: true, isMember: true })).toMatch(
+      /docker compose up --detach.*\n.*kvstore member add NODE/,
+    );
+  },
+);
 
 test('on request, a member is recovered as a member, whose consensus and storage have the same identity', async () => {
   asMember('node-1');
@@ -324,7 +327,7 @@ describe('recovery refuses with a one-line reason and changes nothing, for', () 
     expect(await refusal()).toMatch(/this node never served/);
   });
 
-  test('a disk without enough free space', async () => {
+  longTest()('a disk without enough free space', async () => {
     const whole = dataDir;
     const small = join(directory.path, 'small');
     mkdirSync(small);

@@ -5,7 +5,6 @@ import type { KeyBounds, KeyValue, OrderedStore, PairCursor } from '@kvstore/sta
 import { plain, positionAt } from './log-positions.ts';
 import type { StoreHarness } from './log-store-conformance.ts';
 import { MemoryOrderedStore } from './ordered-store-memory.ts';
-import { storeSnapshotConformance } from './store-snapshot-conformance.ts';
 
 const bytes = encodeUtf8;
 const NOTHING = new Uint8Array(0);
@@ -351,7 +350,6 @@ export function replicaStoreConformance(
       await expect(store.whenWritable()).resolves.toBeUndefined();
     });
   });
-  storeSnapshotConformance(name, make);
 }
 
 /** After each pair, skips the pairs that share its first `sharing` bytes. */

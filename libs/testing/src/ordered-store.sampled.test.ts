@@ -15,6 +15,7 @@ import type { StoreHarness } from './log-store-conformance.ts';
 import { orderedStoreConformance, replicaStoreConformance } from './ordered-store-conformance.ts';
 import { MemoryOrderedStore } from './ordered-store-memory.ts';
 import { MemoryReplicaStore } from './replica-store-memory.ts';
+import { storeSnapshotConformance } from './store-snapshot-conformance.ts';
 import { MemoryEngineFiles } from './engine-files-memory.ts';
 
 const thread = new SegmentThread();
@@ -77,17 +78,24 @@ orderedStoreConformance('MemoryOrderedStore', async () => ({
   open: async () => new MemoryOrderedStore(),
 }));
 
-replicaStoreConformance('MemoryReplicaStore', async () => {
+function conformance(name: string, make: () => Promise<StoreHarness<ReplicaStore>>): void {
+  replicaStoreConformance(name, make);
+  storeSnapshotConformance(name, make);
+}
+
+conformance('MemoryReplicaStore', async () => {
   let store: MemoryReplicaStore | undefined;
   return { open: async () => (store = store?.reopen() ?? new MemoryReplicaStore()) };
 });
 
-replicaStoreConformance('LsmStore', engineInMemory({}));
-replicaStoreConformance(
+conformance('LsmStore', engineInMemory({}));
+conformance(
   'LsmStore with tiny memtables and blocks, without caches',
   engineInMemory({ memtableBytes: 256, blockBytes: 32, blockCacheBytes: 0, indexCacheBytes: 0 }),
 );
 replicaStoreConformance('LsmStore on SQLite files', () => engineOnFiles());
+// In a quick run, the tests of `@kvstore/sqlite` copy snapshots between files.
 if (amount(0, 1) > 0) {
-  replicaStoreConformance('LsmStore on encrypted files', () => engineOnFiles(new MemoryKeyring()));
+  storeSnapshotConformance('LsmStore on SQLite files', () => engineOnFiles());
+  conformance('LsmStore on encrypted files', () => engineOnFiles(new MemoryKeyring()));
 }

@@ -98,7 +98,7 @@ describe('a cluster', () => {
     expect(secrets()).toEqual(before);
   });
 
-  test('neither opens a debugger on SIGUSR1, nor ends on SIGUSR2', async () => {
+  longTest()('neither opens a debugger on SIGUSR1, nor ends on SIGUSR2', async () => {
     const supervisor = harness.start();
     await supervisor.ready();
     for (const signal of ['SIGUSR1', 'SIGUSR2'] as const) {
@@ -140,28 +140,31 @@ describe('a cluster', () => {
     await supervisor.ready();
   });
 
-  test('rotates a 16 MB log, both for a running nats-server and for a starting process', async () => {
-    const supervisor = harness.start();
-    const { processes } = await supervisor.ready();
-    const grow = (name: string): string => {
-      const { log } = supervisor.entry(name);
-      writeFileSync(log, Buffer.alloc(16 * 1024 * 1024, `${name}\n`), { flag: 'a' });
-      return log;
-    };
-    // A running service rotates its own log.
-    const natsLog = grow('nats-1');
-    await eventually('it is rotated', () => existsSync(`${natsLog}.1`));
-    const events = join(harness.dataDir, 'events');
-    await eventually('nats-1 reopens its log', () => existsSync(events));
-    expect(harness.stopOrder).toEqual(['nats-1 reopens its log']);
-    expect(supervisor.state().processes).toEqual(processes);
+  longTest()(
+    'rotates a 16 MB log, both for a running nats-server and for a starting process',
+    async () => {
+      const supervisor = harness.start();
+      const { processes } = await supervisor.ready();
+      const grow = (name: string): string => {
+        const { log } = supervisor.entry(name);
+        writeFileSync(log, Buffer.alloc(16 * 1024 * 1024, `${name}\n`), { flag: 'a' });
+        return log;
+      };
+      // A running service rotates its own log.
+      const natsLog = grow('nats-1');
+      await eventually('it is rotated', () => existsSync(`${natsLog}.1`));
+      const events = join(harness.dataDir, 'events');
+      await eventually('nats-1 reopens its log', () => existsSync(events));
+      expect(harness.stopOrder).toEqual(['nats-1 reopens its log']);
+      expect(supervisor.state().processes).toEqual(processes);
 
-    await harness.command('stop', 'gateway-1');
-    const log = grow('gateway-1');
-    await harness.command('start', 'gateway-1');
-    expect(statSync(`${log}.1`).size).toBeGreaterThanOrEqual(16 * 1024 * 1024);
-    expect(supervisor.entry('gateway-1').state).toBe('running');
-  });
+      await harness.command('stop', 'gateway-1');
+      const log = grow('gateway-1');
+      await harness.command('start', 'gateway-1');
+      expect(statSync(`${log}.1`).size).toBeGreaterThanOrEqual(16 * 1024 * 1024);
+      expect(supervisor.entry('gateway-1').state).toBe('running');
+    },
+  );
 
   longTest()('is killed by a second Ctrl-C while something does not end', async () => {
     harness.behave('storage-1', 'deaf');
@@ -413,7 +416,7 @@ describe('a cluster', () => {
     },
   );
 
-  test.each([
+  longTest().each([
     ['a mount of its own', 'EBUSY', () => mountTmpfs(join(harness.dataDir, 'node-1'), 'size=1m')],
     [
       'in a directory that takes no other',
@@ -553,7 +556,7 @@ describe('a process that is killed', () => {
     expect(isAlive(pid as number)).toBe(true);
   });
 
-  test('by a startup error has its own error message reported once', async () => {
+  longTest()('by a startup error has its own error message reported once', async () => {
     harness.behave('consensus-1', 'start-error');
     const supervisor = harness.start();
     await supervisor.ready();

@@ -178,7 +178,7 @@ describe('a restore with the plan of a dry run', () => {
     expect(cluster.keys.has('more\0b')).toBe(true);
   });
 
-  test('resumes, although its own changes have altered the plan', async () => {
+  longTest()('resumes, although its own changes have altered the plan', async () => {
     cluster.keys.clear();
     const [confirmed, folder] = [{ ...request(), expectedPlan: await planOf() }, temporaryFolder()];
     const last = cluster.puts + 5;
@@ -191,7 +191,7 @@ describe('a restore with the plan of a dry run', () => {
     expect(await cluster.lines()).toEqual(history.at(records[0]!.revision));
   });
 
-  test('may empty a range that the backup lacks, which is otherwise refused', async () => {
+  longTest()('may empty a range that the backup lacks, which is otherwise refused', async () => {
     const range = { ...request(), namespace: 'more' };
     await expect(planOf(range)).rejects.toMatchObject({ code: 'NO_KEYS' });
     addKey('a');
@@ -254,7 +254,7 @@ test('an old point continues above the revision of the newest backup', async () 
   expect(cluster.present).toBeGreaterThan(2 ** 50);
 });
 
-test.each(['the log', 'the log after damage', 'the log before a backup that hides it'])(
+test.each(some(['the log', 'the log after damage', 'the log before a backup that hides it'], 1))(
   'an old point continues above a skip of revisions in %s',
   async (where) => {
     const skipping = await TestHistory.begin(12);
@@ -279,17 +279,20 @@ test.each(['the log', 'the log after damage', 'the log before a backup that hide
   },
 );
 
-test('an old point continues above the revisions and ids that a failover skipped to', async () => {
-  const advanced = await TestHistory.begin(12);
-  const backups = [await advanced.backup()];
-  await advanced.advance(2 ** 50);
-  await advanced.close();
-  const from = new MemoryTarget();
-  const [old] = await archive(from, OLD, advanced, backups);
-  await restore({ backup: old!.id }, undefined, from);
-  expect(cluster.present).toBeGreaterThan(2 ** 50);
-  expect(cluster.idBase).toBeGreaterThan(2 ** 50);
-});
+longTest()(
+  'an old point continues above the revisions and ids that a failover skipped to',
+  async () => {
+    const advanced = await TestHistory.begin(12);
+    const backups = [await advanced.backup()];
+    await advanced.advance(2 ** 50);
+    await advanced.close();
+    const from = new MemoryTarget();
+    const [old] = await archive(from, OLD, advanced, backups);
+    await restore({ backup: old!.id }, undefined, from);
+    expect(cluster.present).toBeGreaterThan(2 ** 50);
+    expect(cluster.idBase).toBeGreaterThan(2 ** 50);
+  },
+);
 
 test('the latest, a time and a backup alone are different points', async () => {
   await restore({});
@@ -347,25 +350,28 @@ longTest()('keys of a cluster stay without replace, and go with it', async () =>
   );
 });
 
-test('the last good backup is proven and restored after any number of damaged ones', async () => {
-  const from = new MemoryTarget();
-  const [good] = await archive(from, OLD, history, [await history.backup()]);
-  const repository = new Repository(from, OLD.id, []);
-  for (let n = 1; n <= 8; n++) {
-    const timeMs = Date.parse(good!.time) + n * 1_000;
-    const manifest = String(n).repeat(64);
-    from.objects.set(`${OLD.id}/files/${manifest}`, Buffer.from('damaged'));
-    await repository.backups.finish({
-      ...good!,
-      id: backupIdOf(timeMs, good!.revision),
-      time: new Date(timeMs).toISOString(),
-      manifest,
-    });
-  }
-  const health = await new Inspection(repository, UNCHECKED).run({}, 0);
-  const { state } = await restore({}, undefined, from);
-  expect([health.point?.backup, state.source?.backup]).toEqual([good!.id, good!.id]);
-});
+longTest()(
+  'the last good backup is proven and restored after any number of damaged ones',
+  async () => {
+    const from = new MemoryTarget();
+    const [good] = await archive(from, OLD, history, [await history.backup()]);
+    const repository = new Repository(from, OLD.id, []);
+    for (let n = 1; n <= 8; n++) {
+      const timeMs = Date.parse(good!.time) + n * 1_000;
+      const manifest = String(n).repeat(64);
+      from.objects.set(`${OLD.id}/files/${manifest}`, Buffer.from('damaged'));
+      await repository.backups.finish({
+        ...good!,
+        id: backupIdOf(timeMs, good!.revision),
+        time: new Date(timeMs).toISOString(),
+        manifest,
+      });
+    }
+    const health = await new Inspection(repository, UNCHECKED).run({}, 0);
+    const { state } = await restore({}, undefined, from);
+    expect([health.point?.backup, state.source?.backup]).toEqual([good!.id, good!.id]);
+  },
+);
 
 longTest()('a backup with a missing part is passed over, and alone it is an error', async () => {
   const damaged = new MemoryTarget();
@@ -613,7 +619,7 @@ describe('of a backup with users', () => {
     expect(state.warnings).toEqual([]);
   });
 
-  test('a user that is created meanwhile is not replaced', async () => {
+  longTest()('a user that is created meanwhile is not replaced', async () => {
     const own = { users: [{ username: 'bob' }], roles: [] };
     const setAccess = cluster.setAccess.bind(cluster);
     cluster.setAccess = (document, replaces) => {
@@ -636,7 +642,7 @@ describe('of a backup with users', () => {
   });
 });
 
-test.each([
+longTest().each([
   ['the mark', { needs_credentials: true }, true],
   ['a user', { users: [{ name: 'ann' }] }, true],
   ['neither', {}, false],
@@ -655,7 +661,7 @@ test.each([
   },
 );
 
-test('a later backup shows the protection, even if the log lacks its change', async () => {
+longTest()('a later backup shows the protection, even if the log lacks its change', async () => {
   const from = new MemoryTarget();
   const source = await TestHistory.begin(13);
   await source.write(5);

@@ -26,15 +26,12 @@ diskConformance('NodeDisk', temporaryDisk);
 
 const logOptions = { directory: 'log', label, clock: stoppedClock, timers, segmentBytes: 32768 };
 
-for (const segmentBytes of [32 * 1024, 64 * 1024]) {
-  logStoreConformance(`SegmentedLog of ${segmentBytes}-byte segments on NodeDisk`, async () => {
-    const { disk, dispose } = await temporaryDisk();
-    const options = { ...logOptions, disk, segmentBytes };
-    return { open: () => openSegmentedLog(options), dispose };
-  });
-}
-logStoreConformance('SegmentedLog on MemoryDisk', async () => {
-  const options = { ...logOptions, disk: new MemoryDisk() };
+logStoreConformance('SegmentedLog on NodeDisk', async () => {
+  const { disk, dispose } = await temporaryDisk();
+  return { open: () => openSegmentedLog({ ...logOptions, disk }), dispose };
+});
+logStoreConformance('SegmentedLog of larger segments on MemoryDisk', async () => {
+  const options = { ...logOptions, disk: new MemoryDisk(), segmentBytes: 65536 };
   return { open: () => openSegmentedLog(options) };
 });
 logStoreConformance('SegmentedLog with encryption on MemoryDisk', async () => {

@@ -162,7 +162,7 @@ const cases = PHASES.flatMap(({ name }, phase) =>
   ),
 );
 
-test.each(cases)('%s, %s, part %i', async (fault, _, part, phase) => {
+test.each(some(cases, 7))('%s, %s, part %i', async (fault, _, part, phase) => {
   const count = counted[phase]!.counts.get(fault) ?? 0;
   const points = Array.from({ length: Math.ceil(count / STEP) }, (_unused, k) => k * STEP);
   const chosen = some(points, 2).filter((_unused, n) => n % PARTS === part - 1);

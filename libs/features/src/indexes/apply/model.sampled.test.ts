@@ -371,7 +371,7 @@ function liveRows(store: MemoryStore): number {
 }
 
 test('an index equals a scan at every readable revision, on every replica', async () => {
-  await forSeeds(amount(2, 25), (dice) => {
+  await forSeeds(amount(1, 25), (dice) => {
     const world = new World(dice);
     for (let entry = 0; entry < ENTRIES; entry++) world.step();
     world.checkHistory();

@@ -1,7 +1,9 @@
+/// <reference lib="esnext.collection" />
 import {
   type Command,
   decodeRecord,
   type FolderUsage,
+  type KeyValue,
   type Operation,
   type Outcome,
   readLiveVersion,
@@ -284,8 +286,9 @@ const PREFIXES = ['k/', 'k/12/'];
 /** The usage of each folder below a prefix, recounted without the quota's own counters. */
 function recountFolders({ store }: TestMachine, prefix: string): Map<string, FolderUsage> {
   const used = new Map<string, FolderUsage>();
-  const add = (name: Uint8Array, change: Partial<FolderUsage>): void => {
-    const folder = new RegExp(`^${prefix}[^/]*/?`).exec(decodeUtf8(name))?.[0];
+  const folderPattern = new RegExp(`^${prefix}[^/]*/?`);
+  const add = (name: string, change: Partial<FolderUsage>): void => {
+    const folder = folderPattern.exec(name)?.[0];
     if (folder === undefined) return;
     const { keys = 0, bytes = 0, uploadBytes = 0 } = used.get(folder) ?? {};
     used.set(folder, {
@@ -298,17 +301,26 @@ function recountFolders({ store }: TestMachine, prefix: string): Map<string, Fol
   for (const pair of store.pairs()) {
     if (pair.key[0] === Space.system && pair.key[1] === System.upload && pair.key.length > 2) {
       const { key: name, bytes, replaces = 0 } = decodeUpload(0, pair.value);
-      if (name !== undefined && bytes > replaces) add(name, { uploadBytes: bytes - replaces });
+      if (name !== undefined && bytes > replaces)
+        add(decodeUtf8(name), { uploadBytes: bytes - replaces });
     }
     if (pair.key[0] !== Space.versions || (newest && isSameUserKey(newest, pair.key))) continue;
     newest = pair.key;
-    const [id, record] = [decodeIdentity(identityOf(pair.key)), decodeRecord(pair.value)];
-    if (id.namespace !== 'default' || record.kind !== 'value') continue;
-    const tags = key(record.tags.map(({ name, value }) => name + value).join(''));
-    const valueLength = record.chunks?.bytes ?? record.value.length;
-    add(id.key, { keys: 1, bytes: id.key.length + valueLength + tags.length });
+    const live = liveKeys.getOrInsertComputed(pair, liveKeyOf);
+    if (live !== undefined) add(live.name, { keys: 1, bytes: live.bytes });
   }
   return used;
+}
+
+/** A stored pair never changes, so it is decoded only once. */
+const liveKeys = new WeakMap<KeyValue, ReturnType<typeof liveKeyOf>>();
+
+function liveKeyOf(pair: KeyValue) {
+  const [id, record] = [decodeIdentity(identityOf(pair.key)), decodeRecord(pair.value)];
+  if (id.namespace !== 'default' || record.kind !== 'value') return undefined;
+  const tags = key(record.tags.map(({ name, value }) => name + value).join(''));
+  const valueLength = record.chunks?.bytes ?? record.value.length;
+  return { name: decodeUtf8(id.key), bytes: id.key.length + valueLength + tags.length };
 }
 
 test('after random commands, the usage of each folder is that of a recount, and no write has exceeded a limit', async () => {
