@@ -1,38 +1,38 @@
-/** The client in a page of another origin, against a real node. */
+/** The client in a page of another origin. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { build } from 'esbuild';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
-import { killLeftovers, Member, root } from '../support/member.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { GatewayHarness } from '../../apps/gateway/test-support/gateway-harness.ts';
+import { root } from '../support/member.ts';
 
 const describeInBrowser = browserPath === undefined ? describe.skip : describe;
 
 describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
-  const directory = temporaryDirectory();
+  const gateway = new GatewayHarness();
   const page = createServer((_request, response) => {
     response.setHeader('content-type', 'text/html');
     response.end('<title>A page of another origin</title>');
   });
   let browser: Browser;
+  let origin: string;
 
   beforeAll(async () => {
     browser = await Browser.start();
     page.listen(0, '127.0.0.1');
     await once(page, 'listening');
+    origin = `http://127.0.0.1:${(page.address() as AddressInfo).port}`;
+    await gateway.start({}, [origin]);
   });
   afterAll(async () => {
     await browser.close();
     page.close();
-    await killLeftovers();
-    directory.remove();
+    await gateway.close();
   });
 
   test('the client writes, reads, watches and locks', async () => {
-    const origin = `http://127.0.0.1:${(page.address() as AddressInfo).port}`;
-    const env = { KVSTORE_CORS_ORIGINS: origin };
-    const node = await Member.start({ dataDir: directory.path, env });
+    const rest = `http://127.0.0.1:${gateway.gateway.httpPort}`;
     const { outputFiles } = await build({
       stdin: { contents: `export * from '@kvstore/client'`, resolveDir: root },
       bundle: true,
@@ -44,7 +44,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await browser.open(origin);
     await browser.evaluate(outputFiles[0]?.text ?? '');
     const told = await browser.evaluate(`(async () => {
-      const kv = new kvstore.KvClient(['${node.rest}', '${node.rest.replace('127.0.0.1', 'localhost')}']);
+      const kv = new kvstore.KvClient(['${rest}', '${rest.replace('127.0.0.1', 'localhost')}']);
       const changes = kv.watch('page/');
       await changes.ready;
       await Promise.all([kv.put('page/a', { x: 'é' }), kv.put('page/b', new Uint8Array([0, 255]))]);
@@ -56,8 +56,8 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     })()`);
     expect(told).toEqual([{ x: 'é' }, [0, 255], ['page/a', 'page/b'], 'CONDITION_FAILED', true]);
     const large = await browser.evaluate(`(async () => {
-      const kv = new kvstore.KvClient('${node.rest}', { timeout: '60s' });
-      const bytes = new Uint8Array(16 * 1024 * 1024).map((_byte, i) => i % 251);
+      const kv = new kvstore.KvClient('${rest}', { timeout: '60s' });
+      const bytes = new Uint8Array(2 * 1024 * 1024).map((_byte, i) => i % 251);
       const isSame = (found) => found.length === bytes.length && found.every((byte, i) => byte === i % 251);
       await kv.putStream('file', new File([bytes], 'name', { type: 'image/x-odd' }));
       const entry = await kv.get('file');

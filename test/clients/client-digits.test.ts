@@ -6,8 +6,9 @@ import { promisify } from 'node:util';
 import { KvClient } from '@kvstore/client';
 import * as fc from 'fast-check';
 import { z } from 'zod';
+import { GatewayHarness } from '../../apps/gateway/test-support/gateway-harness.ts';
 import { CLI_MAIN } from '../support/command-line.ts';
-import { Member, root } from '../support/member.ts';
+import { root } from '../support/member.ts';
 import { pythonWith } from '../support/peers/python.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
 
@@ -48,16 +49,17 @@ const keys = documents.map((_, i) => `d/${String(i).padStart(3, '0')}`);
 const run = promisify(execFile);
 const directory = directoryForAllTests();
 const python = pythonWith('dataclasses', 'http.client') ?? '';
-let node: Member;
+const gateway = new GatewayHarness();
+const address = () => `http://127.0.0.1:${gateway.gateway.httpPort}`;
 let kv: KvClient;
 
 beforeAll(async () => {
-  node = await Member.start({ dataDir: join(directory.path, 'data') });
-  kv = new KvClient(node.rest);
+  await gateway.start();
+  kv = new KvClient(address());
 });
 afterAll(async () => {
   await kv.close();
-  await node.kill();
+  await gateway.close();
 });
 beforeEach(() =>
   forEachKey((key, i) =>
@@ -68,7 +70,7 @@ beforeEach(() =>
 const forEachKey = (call: (key: string, i: number) => Promise<unknown>) =>
   Promise.all(keys.map(call));
 const command = (...words: string[]) =>
-  run(process.execPath, [CLI_MAIN, ...words, '--endpoints', node.rest]);
+  run(process.execPath, [CLI_MAIN, ...words, '--endpoints', address()]);
 /** Moves the stored item, as a new one comes before it. */
 const changed = (value?: Document) => value && { ...value, items: ['new', ...value.items] };
 
@@ -145,7 +147,7 @@ describe(`with SEED=${SEED}, every digit passes through`, () => {
   (python === '' ? test.skip : test)('update, and get with put, in Python', async () => {
     const program = `
 from kvstore import KvClient
-kv = KvClient('${node.rest}')
+kv = KvClient('${address()}')
 for entry in list(kv.list('d/')):
     kv.put(entry.key, entry.value)
     kv.update(entry.key, lambda value: {**value, 'items': ['new', *value['items']]})`;

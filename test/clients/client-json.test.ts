@@ -1,30 +1,27 @@
 /** A read-modify-write of the TypeScript client stores what the program meant: counters, and integers of any size. */
 import { execFile } from 'node:child_process';
-import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { z } from 'zod';
+import { GatewayHarness } from '../../apps/gateway/test-support/gateway-harness.ts';
 import { CLI_MAIN } from '../support/command-line.ts';
-import { Member } from '../support/member.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const ID = 1_234_567_890_123_456_789n;
 const DOCUMENT = `{"id":${ID},"n":1}`;
 
 const run = promisify(execFile);
-const directory = temporaryDirectory();
-let node: Member;
+const gateway = new GatewayHarness();
+const address = () => `127.0.0.1:${gateway.gateway.httpPort}`;
 let kv: KvClient;
 
 beforeAll(async () => {
-  node = await Member.start({ dataDir: join(directory.path, 'data') });
-  kv = new KvClient(node.rest);
+  await gateway.start();
+  kv = new KvClient(address());
 });
 afterAll(async () => {
   await kv.close();
-  await node.kill();
-  directory.remove();
+  await gateway.close();
 });
 
 /** Typed as a number, but a program in JavaScript gets whatever is stored. */
@@ -148,7 +145,7 @@ describe('an integer beyond 2^53', () => {
     await using _ = await queue.work(fail, { attempts: 2, backoff: '1ms', onError: () => {} });
     await eventually('the job is dead', async () => (await queue.counts()).dead === 1);
     expect(seen.map((data) => (data as { id: unknown }).id === ID)).toEqual([true, true]);
-    const words = ['queue', 'dead', 'q', '-o', 'json', '--endpoints', node.rest];
+    const words = ['queue', 'dead', 'q', '-o', 'json', '--endpoints', address()];
     const { stdout } = await run(process.execPath, [CLI_MAIN, ...words]);
     expect(stdout).toContain(`"data":${DOCUMENT}`);
   });

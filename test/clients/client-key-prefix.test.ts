@@ -1,21 +1,23 @@
 /** The adapters of the client, for a user whose keys have a prefix. */
 import 'reflect-metadata';
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Fetch, KvClient } from '@kvstore/client';
 import { kvHealth } from '@kvstore/client/nest';
 import { sessionStore } from '@kvstore/client/sessions';
-import { Member } from '../support/member.ts';
-import { directoryForEachTest } from '../support/test-directory.ts';
+import { TokenAuthenticator } from '@kvstore/service';
+import { GatewayHarness } from '../../apps/gateway/test-support/gateway-harness.ts';
+import { userAuthenticator } from '../../apps/gateway/test-support/user-authenticator.ts';
 
-const directory = directoryForEachTest();
 const [TOKEN, PASSWORD] = ['the-token-of-the-administrator-0123456789', 'a password of the shop'];
 
+const gateway = new GatewayHarness();
+const logins = { tokens: new TokenAuthenticator([TOKEN]), password: async () => true };
+
+beforeAll(() => gateway.start({}, [], userAuthenticator(gateway, logins)));
+afterAll(() => gateway.close());
+
 test('a user with a key prefix checks the health of the store, and keeps sessions', async () => {
-  const env = { KVSTORE_AUTH_TOKEN_FILE: join(directory.path, 'token') };
-  writeFileSync(env.KVSTORE_AUTH_TOKEN_FILE, TOKEN);
-  const { rest } = await Member.start({ dataDir: join(directory.path, 'data'), env });
+  const rest = `127.0.0.1:${gateway.gateway.httpPort}`;
   await using admin = new KvClient(rest, { token: TOKEN, timeout: '1m' });
   await admin.call('RoleSet', { role: 'admin', permissions: ['cluster:*'] });
   await admin.call('UserSet', { username: 'admin', roles: ['admin'], password: PASSWORD });

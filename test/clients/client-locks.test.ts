@@ -5,19 +5,18 @@ import { promisify } from 'node:util';
 import { KvClient, type Lock } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { z } from 'zod';
-import { Member, root } from '../support/member.ts';
-import { directoryForAllTests } from '../support/test-directory.ts';
+import { GatewayHarness } from '../../apps/gateway/test-support/gateway-harness.ts';
+import { root } from '../support/member.ts';
 
-const directory = directoryForAllTests();
-let node: Member;
+const gateway = new GatewayHarness();
+const address = () => `127.0.0.1:${gateway.gateway.httpPort}`;
 let kv: KvClient;
 let warn: jest.SpyInstance;
 
-beforeAll(async () => {
-  node = await Member.start({ dataDir: directory.path });
-});
+beforeAll(() => gateway.start());
+afterAll(() => gateway.close());
 beforeEach(() => {
-  kv = new KvClient(node.rest);
+  kv = new KvClient(address());
   warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined);
 });
 afterEach(async () => {
@@ -95,7 +94,7 @@ describe('data in the key of a lock', () => {
 
 describe('close during a job', () => {
   test('aborts the job, waits for it, and then releases the lock', async () => {
-    const holder = new KvClient(node.rest, { timeout: '1m' });
+    const holder = new KvClient(address(), { timeout: '1m' });
     const lease = await holder.lease('1h');
     const { lock, finish, result } = await startJob(holder, 'closed');
     const aborted = once(lock.signal, 'abort');
@@ -111,7 +110,7 @@ describe('close during a job', () => {
   });
 
   test('only stops renewing the lock of a job that outlasts the timeout', async () => {
-    const holder = new KvClient(node.rest, { timeout: '100ms' });
+    const holder = new KvClient(address(), { timeout: '100ms' });
     const { lock, finish, result } = await startJob(holder, 'slow');
     await holder.close();
     await holder.close();
@@ -122,7 +121,7 @@ describe('close during a job', () => {
   });
 
   test('ends a wait for a lock before the job has ended', async () => {
-    const holder = new KvClient(node.rest, { timeout: '1h' });
+    const holder = new KvClient(address(), { timeout: '1h' });
     const { finish } = await startJob(holder, 'wanted');
     const refused = expect(holder.lock('wanted')).rejects.toThrow('the client was closed');
     const closed = holder.close();
@@ -134,7 +133,7 @@ describe('close during a job', () => {
 
 describe('a release that fails', () => {
   const connect = () =>
-    new KvClient(node.rest, {
+    new KvClient(address(), {
       retry: false,
       fetch: (url, request) =>
         request.method === 'DELETE' ? Promise.reject(new Error('gone')) : fetch(url, request),
@@ -157,7 +156,7 @@ describe('a release that fails', () => {
 test('a job that only waits for its signal keeps its process alive, and a lock without a job does not', async () => {
   const program = `
     import { KvClient } from '@kvstore/client';
-    const kv = new KvClient('${node.rest}');
+    const kv = new KvClient('${address()}');
     // This timer fires only if something else keeps the process alive.
     const idle = () => new Promise((resolve) => setTimeout(resolve, 200).unref());
     await kv.elect('alive/lead').lead(idle);

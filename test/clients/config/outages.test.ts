@@ -1,10 +1,12 @@
 /** The start of `kv.config` when its store is down, replaced, or refuses it. */
-import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
-import { eventually, freePort } from '@kvstore/testing';
+import { TokenAuthenticator } from '@kvstore/service';
+import { eventually } from '@kvstore/testing';
 import { z } from 'zod';
-import { Member } from '../../support/member.ts';
+import { Detour } from '../../../apps/gateway/test-support/detour.ts';
+import { GatewayHarness } from '../../../apps/gateway/test-support/gateway-harness.ts';
+import { userAuthenticator } from '../../../apps/gateway/test-support/user-authenticator.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { collectReports } from './reports.ts';
 import { SilentSocket } from './silent-socket.ts';
@@ -14,16 +16,22 @@ const schema = z.object({ host: z.string(), port: z.number() });
 const PREFIXES = ['base/', 'shop/'];
 const [TOKEN, PASSWORD] = ['the-token-of-the-administrator-0123456789', 'a password of the shop'];
 
+let gateway: GatewayHarness;
+
+afterEach(() => gateway.close());
+
 test('a program starts from the cache while the store is down, and catches up', async () => {
-  const env = { KVSTORE_HTTP_PORT: String(await freePort()) };
-  const start = (name: string) => Member.start({ dataDir: join(directory.path, name), env });
+  gateway = await new GatewayHarness().start();
+  const detour = await Detour.start(gateway.gateway.httpPort);
+  const address = `127.0.0.1:${detour.port}`;
+  await using ends = new AsyncDisposableStack();
+  ends.defer(() => detour.end());
   const cacheFile = join(directory.path, 'cache');
-  let node = await start('store');
-  await using kv = new KvClient(node.rest, { timeout: '1m' });
+  await using kv = new KvClient(address, { timeout: '1m' });
   const host = 'large'.repeat(100_000);
   await Promise.all([kv.put('base/host', host), kv.put('shop/port', 1)]);
   const first = await kv.config(PREFIXES, { schema, cacheFile });
-  await node.kill();
+  detour.close();
   await eventually('the outage is noticed', () => first.isStale);
   await first.close();
 
@@ -36,14 +44,14 @@ test('a program starts from the cache while the store is down, and catches up', 
   expect(config.isStale).toBe(true);
   expect(messages).toEqual([expect.stringContaining('starting with the stale state')]);
 
-  node = await start('store');
+  detour.isOpen = true;
   await kv.put('shop/port', 2);
   await eventually('it has caught up', () => config.value.port === 2 && !config.isStale);
   await config.close();
 
-  await node.kill();
-  await start('another store');
-  await using unanswered = new KvClient(node.rest, { WebSocket: SilentSocket });
+  gateway.client.clear();
+  gateway.client.clusterTag += 1;
+  await using unanswered = new KvClient(address, { WebSocket: SilentSocket });
   // The gateway has only the time of the start to name its store.
   await eventually('the file is known to be that of another store', () =>
     unanswered.config(PREFIXES, { schema, cacheFile, timeout: '200ms', onError }).then(
@@ -54,9 +62,10 @@ test('a program starts from the cache while the store is down, and catches up', 
 });
 
 test('a refusal fails the start despite the cache, and is reported after the start', async () => {
-  const env = { KVSTORE_AUTH_TOKEN_FILE: join(directory.path, 'token') };
-  writeFileSync(env.KVSTORE_AUTH_TOKEN_FILE, TOKEN);
-  const { rest } = await Member.start({ dataDir: join(directory.path, 'data'), env });
+  gateway = new GatewayHarness();
+  const logins = { tokens: new TokenAuthenticator([TOKEN]), password: async () => true };
+  await gateway.start({}, [], userAuthenticator(gateway, logins));
+  const rest = `127.0.0.1:${gateway.gateway.httpPort}`;
   await using admin = new KvClient(rest, { token: TOKEN, timeout: '1m' });
   const permit = (prefixes: readonly string[]) =>
     admin.call('RoleSet', {
