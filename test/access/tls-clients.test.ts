@@ -2,7 +2,6 @@
 import { execFile } from 'node:child_process';
 import { createHash, X509Certificate } from 'node:crypto';
 import { promisify } from 'node:util';
-import { KvClient } from '@kvstore/client';
 import { build } from 'esbuild';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
 import { Authority, withOpenssl } from '../support/certificates.ts';
@@ -24,14 +23,14 @@ async function start(): Promise<void> {
   const names = 'DNS:localhost,IP:127.0.0.1';
   const server = authority.issue('server', { name: 'localhost', names });
   certificate = new X509Certificate(server.cert);
-  const dataDir = folder.path;
-  const plain = await Member.start({ dataDir });
-  const open = new KvClient(plain.rest);
-  await open.call('RoleSet', { role: 'admin', permissions: ['kvstore:*', 'cluster:*'] });
-  await open.call('UserSet', { username: 'ann', roles: ['admin'], password: PASSWORD });
-  await plain.stop();
   const env = { KVSTORE_TLS_CERT_FILE: server.certFile, KVSTORE_TLS_KEY_FILE: server.keyFile };
-  node = await Member.start({ dataDir, env });
+  node = await Member.start({ dataDir: folder.path, env });
+  const put = (path: string, body: object) => {
+    const words = ['-fsS', '--cacert', authority.caFile, '-X', 'PUT', '-d', JSON.stringify(body)];
+    return run('curl', [...words, `${node.rest}/api/v1/admin/${path}?timeout=60s`]);
+  };
+  await put('roles/admin', { permissions: ['kvstore:*', 'cluster:*'] });
+  await put('users/ann', { roles: ['admin'], password: PASSWORD });
 }
 
 beforeAll(async () => {

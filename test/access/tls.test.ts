@@ -1,4 +1,4 @@
-/** A store with TLS, as its users start and use it: with the settings in a file. Requires openssl on PATH. */
+/** A store with TLS, as its users start and use it. Requires openssl on PATH. */
 import { execFile } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,53 +14,34 @@ import { temporaryDirectory } from '../support/temporary-directory.ts';
 const run = promisify(execFile);
 const folder = temporaryDirectory();
 const authority = new Authority(folder.path, 'ca');
-const names = 'DNS:localhost,IP:127.0.0.1';
+const names = 'DNS:localhost,IP:127.0.0.1,DNS:kv.example';
 const server = authority.issue('server', { name: 'localhost', names });
 const client = authority.issue('client', { name: 'admin', use: 'clientAuth' });
 
-afterEach(async () => {
+afterAll(async () => {
   await killLeftovers();
   await killLeftoverClusters();
+  folder.remove();
 });
-afterAll(() => folder.remove());
-
-function start(name: string, lines: readonly string[]): Promise<Member> {
-  const dataDir = join(folder.path, name);
-  mkdirSync(dataDir);
-  const settings = [`cert_file: ${server.certFile}`, `key_file: ${server.keyFile}`, ...lines];
-  writeFileSync(join(dataDir, 'kvstore.yaml'), `tls:\n${settings.map((l) => `  ${l}\n`).join('')}`);
-  return Member.start({ dataDir });
-}
-
-withOpenssl(
-  'without credentials, the names of the certificate and of allowed_hosts are served',
-  async () => {
-    const { certFile, keyFile } = authority.issue('named', {
-      name: 'localhost',
-      names: `${names},DNS:kv.example`,
-    });
-    const args = ['--tls-cert-file', certFile, '--tls-key-file', keyFile];
-    const env = { KVSTORE_ALLOWED_HOSTS: 'listed.example' };
-    const node = await Member.start({ dataDir: join(folder.path, 'hosts'), args, env });
-    const codeUnder = async (host: string) => {
-      const words = ['-s', '--cacert', authority.caFile, '-H', `host: ${host}`, node.url('a')];
-      return String(JSON.parse((await run('curl', words)).stdout).code);
-    };
-    const codes = await Promise.all(
-      ['kv.example', 'listed.example', 'other.example'].map(codeUnder),
-    );
-    expect(codes).toEqual(['KEY_NOT_FOUND', 'KEY_NOT_FOUND', 'PERMISSION_DENIED']);
-  },
-);
 
 withOpenssl('with mutual TLS, curl and the command line present a certificate', async () => {
-  const node = await start('all', [
-    'enabled: true',
-    `ca_file: ${authority.caFile}`,
-    'client_auth: "require_and_verify_client_cert"',
-    'min_version: "1.3"',
-    'cipher_suites:\n    - "TLS_AES_256_GCM_SHA384"\n    - "TLS_CHACHA20_POLY1305_SHA256"',
-  ]);
+  const dataDir = join(folder.path, 'mutual');
+  mkdirSync(dataDir);
+  writeFileSync(
+    join(dataDir, 'kvstore.yaml'),
+    `tls:
+  enabled: true
+  cert_file: ${server.certFile}
+  key_file: ${server.keyFile}
+  ca_file: ${authority.caFile}
+  client_auth: "require_and_verify_client_cert"
+  min_version: "1.3"
+  cipher_suites:
+    - "TLS_AES_256_GCM_SHA384"
+    - "TLS_CHACHA20_POLY1305_SHA256"
+`,
+  );
+  const node = await Member.start({ dataDir });
   expect(node.rest).toMatch(/^https:/);
   const probe = await fetch(node.metrics.replace('/metrics', '/readyz'));
   expect([probe.status, await probe.text()]).toEqual([200, 'ok\n']);
@@ -106,52 +87,74 @@ withOpenssl('with mutual TLS, curl and the command line present a certificate', 
   });
 });
 
-withOpenssl(
-  'what it prints can be pasted, and the client for Node.js trusts an authority',
-  async () => {
-    const node = await start('node', []);
-    const [, command = ''] = /try\s+(curl .*)/.exec(node.output) ?? [];
-    await run('sh', ['-c', command]);
-    const { stdout } = await run('curl', [
-      '-s',
-      '--cacert',
-      authority.caFile,
-      node.url('greeting'),
-    ]);
-    expect(stdout).toBe('hello');
+describe('without client certificates', () => {
+  let node: Member;
 
-    const script = `
+  beforeAll(async () => {
+    const args = ['--tls-cert-file', server.certFile, '--tls-key-file', server.keyFile];
+    const env = { KVSTORE_ALLOWED_HOSTS: 'listed.example' };
+    node = await Member.start({ dataDir: join(folder.path, 'plain'), args, env });
+  });
+
+  withOpenssl(
+    'without credentials, the names of the certificate and of allowed_hosts are served',
+    async () => {
+      const codeUnder = async (host: string) => {
+        const words = ['-s', '--cacert', authority.caFile, '-H', `host: ${host}`, node.url('a')];
+        return String(JSON.parse((await run('curl', words)).stdout).code);
+      };
+      const codes = await Promise.all(
+        ['kv.example', 'listed.example', 'other.example'].map(codeUnder),
+      );
+      expect(codes).toEqual(['KEY_NOT_FOUND', 'KEY_NOT_FOUND', 'PERMISSION_DENIED']);
+    },
+  );
+
+  withOpenssl(
+    'what it prints can be pasted, and the client for Node.js trusts an authority',
+    async () => {
+      const [, command = ''] = /try\s+(curl .*)/.exec(node.output) ?? [];
+      await run('sh', ['-c', command]);
+      const { stdout } = await run('curl', [
+        '-s',
+        '--cacert',
+        authority.caFile,
+        node.url('greeting'),
+      ]);
+      expect(stdout).toBe('hello');
+
+      const script = `
     const { KvClient } = await import(process.argv[1]);
     const kv = new KvClient('${node.rest}');
     const watch = kv.watch('greeting', { fromRevision: 0 });
     console.log((await kv.get('greeting')).value, (await watch.next()).value.type);
     await kv.close();`;
-    const words = ['--conditions=kvstore-source', '--input-type=module', '-e', script];
-    const main = join(root, 'clients/typescript/src/index.ts');
-    const trusting = { env: { ...process.env, NODE_EXTRA_CA_CERTS: authority.caFile } };
-    expect((await run(process.execPath, [...words, main], trusting)).stdout).toBe('hello put\n');
-  },
-);
+      const words = ['--conditions=kvstore-source', '--input-type=module', '-e', script];
+      const main = join(root, 'clients/typescript/src/index.ts');
+      const trusting = { env: { ...process.env, NODE_EXTRA_CA_CERTS: authority.caFile } };
+      expect((await run(process.execPath, [...words, main], trusting)).stdout).toBe('hello put\n');
+    },
+  );
 
-const python = pythonWith('dataclasses', 'http.client', 'ssl') ?? '';
-(python === '' ? test.skip : withOpenssl)(
-  'the client for Python trusts an authority (python3)',
-  async () => {
-    const node = await start('python', []);
-    const program = `
+  const python = pythonWith('dataclasses', 'http.client', 'ssl') ?? '';
+  (python === '' ? test.skip : withOpenssl)(
+    'the client for Python trusts an authority (python3)',
+    async () => {
+      const program = `
 import ssl
 from kvstore import KvClient
 kv = KvClient('${node.rest}', tls=ssl.create_default_context(cafile='${authority.caFile}'))
 kv.put('py', 'v')
 print(kv.get('py').value, next(kv.watch('py', from_revision=0)).type)`;
-    const env = {
-      ...process.env,
-      PYTHONPATH: join(root, 'clients/python'),
-      PYTHONDONTWRITEBYTECODE: '1',
-    };
-    expect((await run(python, ['-c', program], { env })).stdout).toBe('v put\n');
-  },
-);
+      const env = {
+        ...process.env,
+        PYTHONPATH: join(root, 'clients/python'),
+        PYTHONDONTWRITEBYTECODE: '1',
+      };
+      expect((await run(python, ['-c', program], { env })).stdout).toBe('v put\n');
+    },
+  );
+});
 
 withOpenssl('a cluster with TLS: its commands ask the gateways, too', async () => {
   const env = {

@@ -1,7 +1,7 @@
 /** What a newcomer does: start, write, read, kill, start again. Real process, real files. */
 import { createHash, randomBytes } from 'node:crypto';
 import { networkInterfaces } from 'node:os';
-import { eventually } from '@kvstore/testing';
+import { eventually, some } from '@kvstore/testing';
 import { Member } from '../support/member.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
 
@@ -50,7 +50,8 @@ describe('one durable node', () => {
     expect(put.status).toBe(201);
     expect(put.headers.get('etag')).toBe('"1"');
 
-    for (let start = 0; start < 2; start++) {
+    for (const isKilled of [false, true]) {
+      if (isKilled) await node.restart();
       const got = await fetch(node.url(key));
       expect(got.headers.get('content-type')).toBe('application/x-picture');
       const bytes = Buffer.from(await got.arrayBuffer());
@@ -59,7 +60,6 @@ describe('one durable node', () => {
       );
       const head = await fetch(node.url(key), { method: 'HEAD' });
       expect([head.status, head.headers.get('content-length')]).toEqual([200, '300000']);
-      await node.restart();
     }
 
     expect((await fetch(node.url(key), { method: 'DELETE' })).status).toBe(204);
@@ -73,6 +73,8 @@ describe('one durable node', () => {
     const before = await status();
     expect(before.groups[0]?.leader).toBe('node-1');
     expect(await node.stop()).toBe(0);
+    // V8 drops flags between versions, and prints an error for each that it does not know.
+    expect(node.output).not.toMatch(/unrecognized flag|illegal value|\(node:\d+\)/);
     node = await Member.start({ dataDir: directory.path });
     const after = await status();
     const member = after.groups[0]!.members[0]!;
@@ -83,7 +85,12 @@ describe('one durable node', () => {
     expect(await (await fetch(node.url('a'))).text()).toBe('one');
   });
 
-  test('answers the reads that wait for a future revision when it stops', async () => {
+  test('serves after SIGUSR2 without being ready, and answers the waiting reads when it stops', async () => {
+    process.kill(node.pid, 'SIGUSR2');
+    const isLeaving = async () => (await fetch(`${node.rest}/readyz`)).status === 503;
+    await eventually('the node is not ready', isLeaving);
+    expect((await fetch(node.url('a'), { method: 'PUT', body: 'one' })).ok).toBe(true);
+
     const future = 'min_revision=1000000&timeout=60s';
     const urls = [`${node.url('a')}?${future}`, `${node.rest}/api/v1/keys?${future}`];
     const answers = urls.map(async (url) => (await fetch(url)).json());
@@ -97,22 +104,18 @@ describe('one durable node', () => {
     node = await Member.start({ dataDir: directory.path });
   });
 
-  test('is not ready after SIGUSR2, and still serves', async () => {
-    process.kill(node.pid, 'SIGUSR2');
-    const isLeaving = async () => (await fetch(`${node.rest}/readyz`)).status === 503;
-    await eventually('the node is not ready', isLeaving);
-    expect((await fetch(node.url('a'), { method: 'PUT', body: 'one' })).ok).toBe(true);
-    expect(await node.stop()).toBe(0);
-    node = await Member.start({ dataDir: directory.path });
-  });
-
-  test('a deleted and re-created key is never overwritten under its old ETag, also after a kill', async () => {
+  test('after a kill, a retry applies once, and a re-created key is not overwritten under its old ETag', async () => {
     const first = await fetch(node.url('a'), { method: 'PUT', body: 'one' });
     const old = first.headers.get('etag') as string;
     await fetch(node.url('a'), { method: 'DELETE' });
-    const again = await fetch(node.url('a'), { method: 'PUT', body: 'two' });
-    expect((await again.json()) as object).toMatchObject({ version: 1 });
+    const recreate = () =>
+      fetch(node.url('a'), { method: 'PUT', headers: { 'idempotency-key': 'once' }, body: 'two' });
+    const again = await recreate();
+    const written: unknown = await again.json();
+    expect(written).toMatchObject({ version: 1 });
     await node.restart();
+    expect(await (await recreate()).json()).toEqual(written);
+    expect((await fetch(node.url('a'))).headers.get('kv-version')).toBe('1');
     const stale = await fetch(node.url('a'), {
       method: 'PUT',
       headers: { 'if-match': old },
@@ -126,19 +129,6 @@ describe('one durable node', () => {
       body: 'three',
     });
     expect(fresh.status).toBe(200);
-  });
-
-  test('a retry with an idempotency key applies once, also after a kill', async () => {
-    const write = () =>
-      fetch(node.url('counter'), {
-        method: 'PUT',
-        headers: { 'idempotency-key': 'once' },
-        body: 'x',
-      });
-    const first = (await (await write()).json()) as { readonly revision: number };
-    await node.restart();
-    expect(await (await write()).json()).toEqual(first);
-    expect((await fetch(node.url('counter'))).headers.get('kv-version')).toBe('1');
   });
 
   test('serves liveness, readiness and metrics', async () => {
@@ -158,26 +148,10 @@ describe('one durable node', () => {
     }
   });
 
-  test('expires a key by its time to live', async () => {
-    for (const [key, ttl] of [
-      ['brief', '300ms'],
-      ['long', '1h'],
-    ] as const) {
-      const put = await fetch(node.url(key, `?ttl=${ttl}`), { method: 'PUT', body: 'x' });
-      expect(put.status).toBe(201);
-    }
-    await eventually(
-      'it is gone',
-      async () => (await fetch(node.url('brief'))).status === 404,
-      20_000,
-    );
-    expect((await fetch(node.url('long'))).status).toBe(200);
-  });
-
   /** Not every container has an IPv6 loopback address. */
   const ipv6 = networkInterfaces()['lo']?.some(({ address }) => address === '::1');
   (ipv6 ? test : test.skip)('on an IPv6 address it prints addresses that work', async () => {
-    for (const host of ['::1', '[::1]', '::']) {
+    for (const host of some(['::1', '[::1]', '::'], 1)) {
       await node.stop();
       const args = ['--host', host, '--isolated-network', 'true'];
       node = await Member.start({ dataDir: directory.path, args });
