@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { longTest } from '@kvstore/testing';
+import { longTest, some } from '@kvstore/testing';
 import { NEWEST_LEVEL, releasedPackage } from '../releases/fixtures.ts';
 import { backUp } from '../releases/records/backups.ts';
 import { Cluster } from '../support/cluster.ts';
@@ -35,18 +35,23 @@ function writeUserFile(name: string): void {
   writeFileSync(pathOf(name), 'mine\n');
 }
 
-test.each([
+const COMMANDS = [
   [[...SECURE, '10.0.0.2', '10.0.0.3']],
   [['configure', '--token', '--tls', 'node-1=10.0.0.1']],
   [['certificates', 'node-1=10.0.0.1', 'ann']],
-])('kvstore %j, also in a folder of an earlier version', async (words) => {
-  await kvstore(...words);
-  expect(addedFiles()).toEqual([]);
-  git('clean', '-fx', '*/.gitignore');
-  expect(addedFiles()).not.toEqual([]);
-  await kvstore(...(words[0] === 'configure' ? ['configure'] : words));
-  expect(addedFiles()).toEqual([]);
-});
+];
+
+test.each(some(COMMANDS, 1))(
+  'kvstore %j, also in a folder of an earlier version',
+  async (words) => {
+    await kvstore(...words);
+    expect(addedFiles()).toEqual([]);
+    git('clean', '-fx', '*/.gitignore');
+    expect(addedFiles()).not.toEqual([]);
+    await kvstore(...(words[0] === 'configure' ? ['configure'] : words));
+    expect(addedFiles()).toEqual([]);
+  },
+);
 
 test('configure ignores only its subfolders in a folder of the user', async () => {
   writeUserFile('deploy/main.tf');
@@ -54,21 +59,24 @@ test('configure ignores only its subfolders in a folder of the user', async () =
   expect(addedFiles()).toEqual(['deploy/admin.env', 'deploy/cluster.json', 'deploy/main.tf']);
 });
 
-test('a node ignores the data, backups and audit files of the newest release, which still opens them', async () => {
-  writeUserFile('backups/README');
-  const options = { dataDir: directory.path, env: { ...WITH_BACKUPS, ...WITH_AUDIT } };
-  const released = { ...options, build: releasedPackage() };
-  const held = {
-    ...options,
-    args: ['--feature-level-limit', String(NEWEST_LEVEL)],
-  };
-  for (const each of [released, held, released]) {
-    const node = await Member.start(each);
-    await backUp(node.rest);
-    await node.stop();
-    if (each === held) expect(addedFiles()).toEqual(['backups/README']);
-  }
-});
+longTest()(
+  'a node ignores the data, backups and audit files of the newest release, which still opens them',
+  async () => {
+    writeUserFile('backups/README');
+    const options = { dataDir: directory.path, env: { ...WITH_BACKUPS, ...WITH_AUDIT } };
+    const released = { ...options, build: releasedPackage() };
+    const held = {
+      ...options,
+      args: ['--feature-level-limit', String(NEWEST_LEVEL)],
+    };
+    for (const each of [released, held, released]) {
+      const node = await Member.start(each);
+      await backUp(node.rest);
+      await node.stop();
+      if (each === held) expect(addedFiles()).toEqual(['backups/README']);
+    }
+  },
+);
 
 test('start, restore and recover', async () => {
   mkdirSync(pathOf('backups'));
@@ -93,7 +101,7 @@ longTest()('a cluster, also in a folder of an earlier version', async () => {
   expect(addedFiles()).toEqual([]);
 });
 
-test('a node in the root of a project hides none of its files', async () => {
+longTest()('a node in the root of a project hides none of its files', async () => {
   const mine = ['backup-2026/dump.sql', 'logs/notes.log', 'node-20/Dockerfile'];
   for (const name of mine) writeUserFile(name);
   await (await Member.start({ dataDir: directory.path, args: ['--data-dir', '.'] })).stop();

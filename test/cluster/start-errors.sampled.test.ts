@@ -4,7 +4,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { eventually, longTest } from '@kvstore/testing';
+import { eventually, longTest, some } from '@kvstore/testing';
 import { Member } from '../support/member.ts';
 import { mountTmpfs } from '../support/host/tmpfs.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
@@ -23,24 +23,28 @@ describe('a node that cannot start', () => {
     return output;
   };
 
-  test('because of an unknown flag, variable or key names the nearest known one', async () => {
-    expect(await refusal({ args: ['--http-prot', '1'] })).toContain('--http-port');
-    expect(await refusal({ env: { KVSTORE_HTTP_PROT: '1' } })).toContain('KVSTORE_HTTP_PORT');
+  const WRONG_OPTIONS = [
+    [{ args: ['--http-prot', '1'] }, '--http-port'],
+    [{ env: { KVSTORE_HTTP_PROT: '1' } }, 'KVSTORE_HTTP_PORT'],
+    [{ env: { KVSTORE_HTTP_PORT: '70000' } }, 'KVSTORE_HTTP_PORT'],
+    [{ args: ['--memtable-size', 'much'] }, 'memtable'],
+  ] as const;
+
+  test.each(some(WRONG_OPTIONS, 2))('because of %j names %s', async (options, option) => {
+    expect(await refusal(options)).toContain(option);
+  });
+
+  longTest()('because of an unknown key in its file names the nearest known one', async () => {
     writeFileSync(join(directory.path, 'kvstore.yaml'), 'http_prot: 1\n');
     expect(await refusal()).toContain('http_port');
   });
 
-  test('because of a value that an option cannot have names the option', async () => {
-    expect(await refusal({ env: { KVSTORE_HTTP_PORT: '70000' } })).toContain('KVSTORE_HTTP_PORT');
-    expect(await refusal({ args: ['--memtable-size', 'much'] })).toContain('memtable');
-  });
-
-  test('because of settings that its backup service cannot use names them', async () => {
+  longTest()('because of settings that its backup service cannot use names them', async () => {
     const env = { KVSTORE_BACKUP_FOLDER: directory.path, KVSTORE_BACKUP_KEY: 'A'.repeat(16) };
     expect(await refusal({ env })).toContain('backup_key has 12 bytes, but must have 32');
   });
 
-  test('because the package of its compression is missing says so', async () => {
+  longTest()('because the package of its compression is missing says so', async () => {
     const env = { NAPI_RS_NATIVE_LIBRARY_PATH: join(directory.path, 'missing.node') };
     const output = await refusal({ env, args: ['--compression', 'snappy'] });
     expect(output).toContain('compression is snappy, and its native package cannot be loaded');
@@ -50,7 +54,7 @@ describe('a node that cannot start', () => {
     const server = createServer().listen(0, '127.0.0.1');
     await once(server, 'listening');
     const { port } = server.address() as AddressInfo;
-    for (const name of ['HTTP', 'GRPC', 'METRICS']) {
+    for (const name of some(['HTTP', 'GRPC', 'METRICS'], 1)) {
       const output = await refusal({ env: { [`KVSTORE_${name}_PORT`]: String(port) } });
       expect(output).toContain(String(port));
       expect(output).toContain('PORT_IN_USE');

@@ -35,7 +35,7 @@ import {
 
 type Examples = Readonly<Record<string, readonly Message[]>>;
 
-const SAMPLE = 10;
+const SAMPLE = 4;
 const IN_FLIGHT = 24;
 const ANSWER_MS = 30_000;
 const TEST_MS = 600_000;

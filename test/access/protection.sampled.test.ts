@@ -2,6 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
+import { longTest } from '@kvstore/testing';
 import { backupCommand, runCli } from '../support/command-line.ts';
 import { Member, type MemberOptions } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
@@ -61,7 +62,7 @@ test('a store that has run with a token does not start without, until open_acces
   expect(await during(optionsOf([]), statusOfRead)).toBe(200);
 });
 
-test('stored users count as credentials, also on all interfaces', async () => {
+longTest()('stored users count as credentials, also on all interfaces', async () => {
   await during(optionsOf(withToken), async (node) => {
     await putSecret(node, AS_OWNER);
     await createAdministrator(node, AS_OWNER);
@@ -81,61 +82,67 @@ test('a node on all interfaces needs credentials or isolated_network', async () 
   expect(await during(optionsOf([...exposed, ...withToken]), statusOfRead)).toBe(401);
 });
 
-test('the mark does not keep a store from taking its first roles from the configuration', async () => {
-  await during(optionsOf(withToken), (node) => putSecret(node, AS_OWNER));
-  const config = join(directory.path, 'guests.yaml');
-  const roles = [{ name: 'visitor', permissions: ['kvstore:read'] }];
-  writeFileSync(
-    config,
-    JSON.stringify({ roles, guest: { roles: ['visitor'], namespaces: ['default'] } }),
-  );
-  const withGuests = optionsOf([...withToken, '--config', config]);
-  await during(withGuests, async (node) => {
-    expect(await statusOfRead(node)).toBe(200);
-    const kv = new KvClient(node.rest, { headers: AS_OWNER, timeout: '60s' });
-    expect(await kv.call('RoleDelete', { role: 'visitor' })).toMatchObject({ existed: true });
-    await kv.close();
-  });
-  expect(await during(withGuests, statusOfRead)).toBe(403);
-  await expectRefused(optionsOf([]), NEEDS_CREDENTIALS);
-});
-
-test('both kinds of restore keep the token and the backups, even to a point from before the token', async () => {
-  const folder = join(directory.path, 'backups');
-  mkdirSync(folder);
-  const withBackups = ['--backup-folder', folder];
-  const early = await during(optionsOf(withBackups), async (node) => {
-    await putSecret(node);
-    expect(backupCommand(node, 'now').status).toBe(0);
-    const kv = new KvClient(node.rest, { timeout: '60s' });
-    const { backups } = await kv.call('BackupList', {}).finally(() => kv.close());
-    return ['--backup', backups?.backups?.[0]?.id ?? ''];
-  });
-  await during(optionsOf([...withToken, ...withBackups]), async (node) => {
-    expect(backupCommand(node, 'now', '--token-file', withToken[1]!).status).toBe(0);
-  });
-
-  const dataDir = join(directory.path, 'from-files', 'data');
-  const fromFiles = await runCli(['restore', '--data-dir', dataDir, ...withBackups, ...early]);
-  expect(fromFiles.stderr).toContain('This store needs credentials');
-  await expectRefused(optionsOf(withToken, 'from-files'), /no destination is set now/);
-  await expectRefused(optionsOf(['--backup-type', 'none'], 'from-files'), NEEDS_CREDENTIALS);
-
-  await during(optionsOf(withBackups, 'running'), async (node) => {
-    expect(backupCommand(node, 'restore', '--namespace', 'default', ...early)).toMatchObject({
-      status: 1,
-      stderr: expect.stringContaining('the keys of this backup needed credentials') as string,
+longTest()(
+  'the mark does not keep a store from taking its first roles from the configuration',
+  async () => {
+    await during(optionsOf(withToken), (node) => putSecret(node, AS_OWNER));
+    const config = join(directory.path, 'guests.yaml');
+    const roles = [{ name: 'visitor', permissions: ['kvstore:read'] }];
+    writeFileSync(
+      config,
+      JSON.stringify({ roles, guest: { roles: ['visitor'], namespaces: ['default'] } }),
+    );
+    const withGuests = optionsOf([...withToken, '--config', config]);
+    await during(withGuests, async (node) => {
+      expect(await statusOfRead(node)).toBe(200);
+      const kv = new KvClient(node.rest, { headers: AS_OWNER, timeout: '60s' });
+      expect(await kv.call('RoleDelete', { role: 'visitor' })).toMatchObject({ existed: true });
+      await kv.close();
     });
-    expect(await statusOfRead(node)).toBe(404);
-    expect(backupCommand(node, 'restore', ...early)).toMatchObject({
-      status: 0,
-      stderr: expect.stringMatching(NEEDS_CREDENTIALS) as string,
+    expect(await during(withGuests, statusOfRead)).toBe(403);
+    await expectRefused(optionsOf([]), NEEDS_CREDENTIALS);
+  },
+);
+
+longTest()(
+  'both kinds of restore keep the token and the backups, even to a point from before the token',
+  async () => {
+    const folder = join(directory.path, 'backups');
+    mkdirSync(folder);
+    const withBackups = ['--backup-folder', folder];
+    const early = await during(optionsOf(withBackups), async (node) => {
+      await putSecret(node);
+      expect(backupCommand(node, 'now').status).toBe(0);
+      const kv = new KvClient(node.rest, { timeout: '60s' });
+      const { backups } = await kv.call('BackupList', {}).finally(() => kv.close());
+      return ['--backup', backups?.backups?.[0]?.id ?? ''];
     });
-    expect(await statusOfRead(node)).toBe(503);
-  });
-  expect(
-    await during(optionsOf([...withToken, ...withBackups], 'running'), (node) =>
-      statusOfRead(node, AS_OWNER),
-    ),
-  ).toBe(200);
-});
+    await during(optionsOf([...withToken, ...withBackups]), async (node) => {
+      expect(backupCommand(node, 'now', '--token-file', withToken[1]!).status).toBe(0);
+    });
+
+    const dataDir = join(directory.path, 'from-files', 'data');
+    const fromFiles = await runCli(['restore', '--data-dir', dataDir, ...withBackups, ...early]);
+    expect(fromFiles.stderr).toContain('This store needs credentials');
+    await expectRefused(optionsOf(withToken, 'from-files'), /no destination is set now/);
+    await expectRefused(optionsOf(['--backup-type', 'none'], 'from-files'), NEEDS_CREDENTIALS);
+
+    await during(optionsOf(withBackups, 'running'), async (node) => {
+      expect(backupCommand(node, 'restore', '--namespace', 'default', ...early)).toMatchObject({
+        status: 1,
+        stderr: expect.stringContaining('the keys of this backup needed credentials') as string,
+      });
+      expect(await statusOfRead(node)).toBe(404);
+      expect(backupCommand(node, 'restore', ...early)).toMatchObject({
+        status: 0,
+        stderr: expect.stringMatching(NEEDS_CREDENTIALS) as string,
+      });
+      expect(await statusOfRead(node)).toBe(503);
+    });
+    expect(
+      await during(optionsOf([...withToken, ...withBackups], 'running'), (node) =>
+        statusOfRead(node, AS_OWNER),
+      ),
+    ).toBe(200);
+  },
+);
