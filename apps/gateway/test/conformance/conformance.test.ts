@@ -11,25 +11,16 @@ import { coveredOperations as operations } from './covered.ts';
 import { drivers } from './drivers.ts';
 import { play, type Told } from './play.ts';
 
-let gateways: Readonly<Record<string, GatewayHarness>>;
+const gateway = new GatewayHarness();
 
-beforeAll(async () => {
-  const started = Object.keys(drivers).map(
-    async (name) => [name, await new GatewayHarness().start()] as const,
-  );
-  gateways = Object.fromEntries(await Promise.all(started));
-});
+beforeAll(() => gateway.start());
+beforeEach(() => gateway.client.clear());
+afterAll(() => gateway.close());
 
-beforeEach(() => {
-  for (const { client } of Object.values(gateways)) client.clear();
-});
-
-afterAll(async () => {
-  await Promise.all(Object.values(gateways).map((gateway) => gateway.close()));
-});
-
-function gatewaysOf({ isInGraphql = true }: OperationCases): readonly [string, GatewayHarness][] {
-  return Object.entries(gateways).filter(([protocol]) => isInGraphql || protocol !== 'GraphQL');
+function driversOf({ isInGraphql = true }: OperationCases) {
+  return Object.entries(drivers)
+    .filter(([protocol]) => isInGraphql || protocol !== 'GraphQL')
+    .map(([, connect]) => connect);
 }
 
 /** Masks restore tickets, which are random. */
@@ -43,8 +34,9 @@ describe.each(operations.map((each) => [each.method, each] as const))(
   (_method, operation) => {
     test.each(Object.entries(operation.cases))('%s', async (_name, steps) => {
       const results: Told[][] = [];
-      for (const [protocol, gateway] of gatewaysOf(operation)) {
-        const driver = drivers[protocol]!(gateway);
+      for (const connect of driversOf(operation)) {
+        gateway.client.clear();
+        const driver = connect(gateway);
         try {
           results.push(await play(driver, gateway, operation, steps));
         } finally {
@@ -63,9 +55,9 @@ test.each(operations.map((each) => [each.method, each] as const))(
     const steps = Object.values(operation.cases).flat();
     const request = steps.map((step) => 'ask' in step && step.ask).find((ask) => ask !== false);
     for (const code of ['NO_LEADER', 'OVERLOADED', 'DEADLINE_EXCEEDED'] as const) {
-      for (const [protocol, gateway] of gatewaysOf(operation)) {
+      for (const connect of driversOf(operation)) {
         gateway.client.failing = failure(code, 'As the cluster says.');
-        const driver = drivers[protocol]!(gateway);
+        const driver = connect(gateway);
         const result = await driver.ask(operation, request as Fields);
         driver.close();
         expect(result).toEqual({ code, detail: 'As the cluster says.' });
@@ -75,7 +67,6 @@ test.each(operations.map((each) => [each.method, each] as const))(
 );
 
 test('an abort between two reads ends the stream of a large value', async () => {
-  const gateway = gateways['client'] as GatewayHarness;
   const kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`);
   await kv.put('streamed', new Uint8Array(4_000_000));
   const abort = new AbortController();
@@ -89,7 +80,6 @@ test('an abort between two reads ends the stream of a large value', async () => 
 });
 
 test('the client reads a large value that is older than all history, and every version that is still in history', async () => {
-  const gateway = gateways['client'] as GatewayHarness;
   const kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`);
   const [old, next] = ['x', 'y'].map((each) => each.repeat(400_000));
   await kv.put('a', old);

@@ -45,7 +45,7 @@ import { transaction } from './cases/transaction.ts';
 import { traverse } from './cases/traverse.ts';
 
 /**
- * Put, Get and Delete are tested in `src/conformance.test.ts`. The others are about the cluster and
+ * Put, Get and Delete are tested in `one-key-scripts.test.ts`. The others are about the cluster and
  * its users, not about keys.
  */
 type Elsewhere =

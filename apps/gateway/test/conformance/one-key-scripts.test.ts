@@ -338,6 +338,7 @@ const scripts: Readonly<Record<string, readonly Step[]>> = {
       { op: 'delete', key: 'a' },
       { ...OK, revision: 0 },
     ],
+    [{ op: 'delete', key: 'a', strict: false }, OK],
     [{ op: 'delete', key: 'a', strict: true }, { code: 'KEY_NOT_FOUND' }],
   ],
   'an idempotency key applies once and refuses another request': [
@@ -350,6 +351,7 @@ const scripts: Readonly<Record<string, readonly Step[]>> = {
       { ...OK, revision: 1 },
     ],
     [{ op: 'put', key: 'b', idempotencyKey: 'k' }, { code: 'IDEMPOTENCY_CONFLICT' }],
+    [{ op: 'put', key: 'a', value: 'w', idempotencyKey: 'k' }, { code: 'IDEMPOTENCY_CONFLICT' }],
   ],
   'the order of tags makes no other request': [
     [
@@ -370,6 +372,7 @@ const scripts: Readonly<Record<string, readonly Step[]>> = {
       { op: 'put', key: 'a', namespace: 'one' },
       { ...OK, namespace: 'one' },
     ],
+    [{ op: 'get', key: 'a', namespace: 'one' }, OK],
     [{ op: 'get', key: 'a', namespace: 'two' }, { code: 'KEY_NOT_FOUND' }],
   ],
   'every level of consistency reads': [
@@ -418,19 +421,23 @@ const drivers = {
   GraphQL: (gateway: GatewayHarness): Driver => new OneKeyInGraphql(gateway),
 };
 
+const gateway = new GatewayHarness();
+
+beforeAll(() => gateway.start());
+beforeEach(() => {
+  gateway.client.clear();
+  gateway.logged.length = 0;
+});
+afterEach(() => jest.restoreAllMocks());
+afterAll(() => gateway.close());
+
 describe.each(Object.keys(drivers) as (keyof typeof drivers)[])('%s', (protocol) => {
-  let gateway: GatewayHarness;
   let driver: Driver;
 
-  beforeEach(async () => {
-    gateway = await new GatewayHarness().start();
+  beforeAll(() => {
     driver = drivers[protocol](gateway);
   });
-
-  afterEach(async () => {
-    driver.close();
-    await gateway.close();
-  });
+  afterAll(() => driver.close());
 
   test.each(Object.keys(scripts))('%s', async (name) => {
     for (const [operation, expected] of scripts[name] ?? []) {
@@ -466,7 +473,7 @@ describe.each(Object.keys(drivers) as (keyof typeof drivers)[])('%s', (protocol)
   });
 
   test('a bug in a lower layer is reported as INTERNAL, without details', async () => {
-    gateway.client.write = () => Promise.reject(new TypeError('secret'));
+    jest.spyOn(gateway.client, 'write').mockRejectedValue(new TypeError('secret'));
     const result = await driver.run({ op: 'put', key: 'a' });
     expect(result.code).toBe('INTERNAL');
     expect(JSON.stringify(result)).not.toContain('secret');
