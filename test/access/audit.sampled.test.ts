@@ -3,7 +3,7 @@ import { execFile, spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
-import { eventually, longTest } from '@kvstore/testing';
+import { eventually, longTest, some } from '@kvstore/testing';
 import { isAlive } from '../../apps/supervisor/src/cli/cluster-command.test-support.ts';
 import { linesIn } from '../../libs/gateway/audit/src/audit.test-support.ts';
 import { Cluster, EACH_LAYOUT } from '../support/cluster.ts';
@@ -83,7 +83,7 @@ test('a node anchors its audit file in the store, so that truncation is detected
   });
 });
 
-test.each(['SIGHUP', 'SIGUSR1'])(
+test.each(some(['SIGHUP', 'SIGUSR1'], 1))(
   'without a terminal, %s reopens a renamed file, and a deleted one is reported',
   async (signal) => {
     const path = join(folder, 'audit.log');

@@ -1,6 +1,7 @@
 /** `apply`, `revert` and `history --prefix`. `folder-plans.test.ts` of the gateway has their plans. */
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { some } from '@kvstore/testing';
 import type { Session } from './session.ts';
 
 export function testFolders({ kv, kvstore, file, started }: Session): void {
@@ -125,19 +126,24 @@ export function testFolders({ kv, kvstore, file, started }: Session): void {
     expect(await stored()).toEqual({ gw: written });
   });
 
-  test.each([
+  const OTHER_FORMS = [
     ['app/s', '--flatten'],
     ['app/s/db', '--flatten'],
     ['app/s/db.host', '--flatten'],
     ['app/s/db/host', '--no-flatten'],
-  ])('apply does not leave %s beside the form of %s', async (key, form) => {
-    await kv.put(key, 'old');
-    folderOf({ 's.properties': 'db.host=new' });
-    expect(kvstore(`apply config --prefix app ${form}`)).toMatchObject({
-      code: 2,
-      notices: expect.stringContaining(`add --prune, or delete ${key}`),
-    });
-  });
+  ] as const;
+
+  test.each(some(OTHER_FORMS, 1))(
+    'apply does not leave %s beside the form of %s',
+    async (key, form) => {
+      await kv.put(key, 'old');
+      folderOf({ 's.properties': 'db.host=new' });
+      expect(kvstore(`apply config --prefix app ${form}`)).toMatchObject({
+        code: 2,
+        notices: expect.stringContaining(`add --prune, or delete ${key}`),
+      });
+    },
+  );
 
   test('without a reader of its output, apply still writes, and --check still fails', async () => {
     folderOf({ 'a.json': '1', 'b.json': '2' });
@@ -192,7 +198,7 @@ export function testFolders({ kv, kvstore, file, started }: Session): void {
     await kv.call('SchemaDelete', { prefix: 'checked/s/level' });
   });
 
-  test.each<[Record<string, string>, RegExp]>([
+  const BAD_FOLDERS: readonly [Record<string, string>, RegExp][] = [
     [{ '.gitkeep': '' }, /config has no keys/],
     [{ 'a.json': '1', 'b.ymal': '' }, /b.ymal is not a file that ends in/],
     [{ 'a.json': '1', 'a.yaml': '2' }, /a.json and config\/a.yaml both give the key "app\/a"/],
@@ -200,14 +206,19 @@ export function testFolders({ kv, kvstore, file, started }: Session): void {
     [{ 'a.yaml': 'a: 1\n---\na: 2' }, /a.yaml: line \d.*a file of its own/],
     [{ 'a.properties': 'a=1\n<<<<<<< HEAD\nb=1' }, /a.properties: line 2: this marks a conflict/],
     [{ 'held.json': '1' }, /app\/held has a lease/],
-  ])('apply refuses the folder %j, and deletes nothing', async (files, cause) => {
-    const { lease = 0 } = await kv.call('LeaseGrant', { ttl_seconds: 600 });
-    await Promise.all([kv.put('app/kept', 1), kv.put('app/held', 1, { lease })]);
-    folderOf(files);
-    const { code, notices } = kvstore('apply config --prefix app --prune');
-    expect({ code, notices }).toEqual({ code: 2, notices: expect.stringMatching(cause) });
-    expect(await stored()).toEqual({ kept: 1, held: 1 });
-  });
+  ];
+
+  test.each(some(BAD_FOLDERS, 2))(
+    'apply refuses the folder %j, and deletes nothing',
+    async (files, cause) => {
+      const { lease = 0 } = await kv.call('LeaseGrant', { ttl_seconds: 600 });
+      await Promise.all([kv.put('app/kept', 1), kv.put('app/held', 1, { lease })]);
+      folderOf(files);
+      const { code, notices } = kvstore('apply config --prefix app --prune');
+      expect({ code, notices }).toEqual({ code: 2, notices: expect.stringMatching(cause) });
+      expect(await stored()).toEqual({ kept: 1, held: 1 });
+    },
+  );
 
   test('apply refuses a missing folder, a circle of links, and an empty or overlapping source', () => {
     folderOf({ 'a.json': '1' });

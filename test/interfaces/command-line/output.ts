@@ -1,5 +1,6 @@
 /** The output of commands on pipes, full files and terminals. */
 import { spawnSync } from 'node:child_process';
+import { some } from '@kvstore/testing';
 import { CLI_MAIN } from '../../support/command-line.ts';
 import { type Session, terminalTest } from './session.ts';
 
@@ -28,15 +29,14 @@ export function testOutput(session: Session): void {
     expect(stdout.toString()).toMatch(/^\{"key":"key-0".*\}\n$/);
   });
 
-  test.each(['--help', 'put --help', 'member --help', 'completion bash', 'configure --help'])(
-    'kvstore %s ends quietly without a reader',
-    async (line) => {
-      const { child, seen, ended } = started(line.split(' '));
-      child.stdout.destroy();
-      expect(await ended).toBe(0);
-      expect(seen.notices).toBe('');
-    },
-  );
+  const TEXTS = ['--help', 'put --help', 'member --help', 'completion bash', 'configure --help'];
+
+  test.each(some(TEXTS, 2))('kvstore %s ends quietly without a reader', async (line) => {
+    const { child, seen, ended } = started(line.split(' '));
+    child.stdout.destroy();
+    expect(await ended).toBe(0);
+    expect(seen.notices).toBe('');
+  });
 
   terminalTest('a terminal gets no control characters of keys or values', async () => {
     await Promise.all([

@@ -1,7 +1,7 @@
 /** `watch` and `index watch`, also with a program for each change. */
 import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { longTest } from '@kvstore/testing';
+import { amount, longTest, some } from '@kvstore/testing';
 import { type Session, until } from './session.ts';
 
 export function testWatch(session: Session): void {
@@ -15,8 +15,9 @@ export function testWatch(session: Session): void {
       await kv.put('tests/first', '');
       return existsSync(file('changes'));
     });
+    const puts = amount(30, 200);
     const begin = performance.now();
-    for (let i = 0; i < 200; i++) {
+    for (let i = 0; i < puts; i++) {
       await kv.put(`tests/${i % 3}`, `v${i}`);
       await sleep(Math.max(0, begin + i * 10 - performance.now()));
     }
@@ -25,10 +26,10 @@ export function testWatch(session: Session): void {
       readFileSync(file('changes'), 'utf8')
         .split('\n')
         .filter((line) => !line.includes('first'));
-    await until(() => changes().length >= 202);
+    await until(() => changes().length >= puts + 2);
     watch.child.kill();
     await watch.ended;
-    const expected = Array.from({ length: 200 }, (_, i) => `put tests/${i % 3} v${i} v${i}`);
+    const expected = Array.from({ length: puts }, (_, i) => `put tests/${i % 3} v${i} v${i}`);
     expect(changes()).toEqual([...expected, 'delete tests/0  ', '']);
   });
 
@@ -54,7 +55,7 @@ export function testWatch(session: Session): void {
     expect(run('changes', '--prefix', 'timed/')).toContain('timed/b');
   });
 
-  test.each([50, 150, 300])(
+  test.each(some([150, 50, 300], 1))(
     'a signal ends a watch just as its program exits (%d)',
     async (steps) => {
       await kv.put('signalled', '');

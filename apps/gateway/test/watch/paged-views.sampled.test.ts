@@ -8,7 +8,7 @@ import {
   type ViewSnapshot,
 } from '@kvstore/client';
 import { resuming, sharedView } from '@kvstore/client/graphql';
-import { eventually, forSeeds } from '@kvstore/testing';
+import { eventually, forSeeds, longTest, some } from '@kvstore/testing';
 import { type Client, createClient } from 'graphql-ws';
 import { Detour } from '../../test-support/detour.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
@@ -30,6 +30,12 @@ const QUERY = `subscription ($from: BigInt, $index: String, $reverse: Boolean, $
   }
 }`;
 const RANK = { prefix: 'p/', fields: ['number:/rank'] };
+const ORDERS: readonly Query[] = [
+  {},
+  { reverse: true },
+  { index: 'rank', reverse: true },
+  { index: 'rank' },
+];
 const NEWEST = { index: 'created', reverse: true, limit: 5 };
 
 const gateway = new GatewayHarness();
@@ -102,7 +108,7 @@ function follow<Snapshot extends ViewSnapshot<Row>>(view: {
 describe.each(['websocket', 'graphql'] as const)('over %s', (protocol) => {
   const viewOf = VIEWS[protocol];
 
-  test.each<Query>([{}, { reverse: true }, { index: 'rank' }, { index: 'rank', reverse: true }])(
+  test.each(some(ORDERS, 2))(
     'a paged view of %j equals its query, and loses no entry, through ties, removals and reconnects',
     (query) =>
       forSeeds(1, async (dice) => {
@@ -165,19 +171,23 @@ describe.each(['websocket', 'graphql'] as const)('over %s', (protocol) => {
     expect(() => viewOf({}).paged()).toThrow('needs a view with a limit');
   });
 
-  test('a paged view grows to 5,000 entries, and then a new one pushes the last one out', async () => {
-    await post(5_010);
-    const feed = viewOf({ reverse: true, limit: 50 }).paged();
-    const { has, until } = follow<PagedSnapshot<Row>>(feed);
-    await has(50);
-    feed.loadMore(4_949);
-    expect(await has(4_999)).toMatchObject({ hasMore: true, isFull: false });
-    feed.loadMore();
-    expect(await has(5_000)).toMatchObject({ hasMore: false, isFull: true });
-    await post(1);
-    const { entries } = await until((now) => now.entries[0]?.key === 'p/15010');
-    expect(keysOf(entries)).toEqual((await resultOf({ reverse: true })).slice(0, 5_000));
-  });
+  const largeTest = protocol === 'websocket' ? test : longTest();
+  largeTest(
+    'a paged view grows to 5,000 entries, and then a new one pushes the last one out',
+    async () => {
+      await post(5_010);
+      const feed = viewOf({ reverse: true, limit: 50 }).paged();
+      const { has, until } = follow<PagedSnapshot<Row>>(feed);
+      await has(50);
+      feed.loadMore(4_949);
+      expect(await has(4_999)).toMatchObject({ hasMore: true, isFull: false });
+      feed.loadMore();
+      expect(await has(5_000)).toMatchObject({ hasMore: false, isFull: true });
+      await post(1);
+      const { entries } = await until((now) => now.entries[0]?.key === 'p/15010');
+      expect(keysOf(entries)).toEqual((await resultOf({ reverse: true })).slice(0, 5_000));
+    },
+  );
 
   test('views with a limit return from an outage in one step, and a watch delivers every change', async () => {
     await post(20);

@@ -2,7 +2,7 @@
 import 'reflect-metadata';
 import { KvClient, KvError, Watch, type WatchEvent, type WatchOptions } from '@kvstore/client';
 import { crash } from '@kvstore/std';
-import { eventually } from '@kvstore/testing';
+import { eventually, some } from '@kvstore/testing';
 import { Detour } from '../../test-support/detour.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { type Message, type Request, WATCHERS } from './watchers.ts';
@@ -150,31 +150,34 @@ function startsAt(revisions: readonly number[]): Start[] {
 const SELECTIONS = KEYS.flatMap((keys) => QUERIES.map((query) => [keys, query] as const));
 
 describe.each(['kept', 'compacted'])('with a history that is %s', (history) => {
-  test.each(SELECTIONS)('a watch of %j with %j agrees for every start', async (keys, query) => {
-    const earlier = await put('b', 4);
-    const latest = await change('a', 'c', 'bb');
-    if (history === 'compacted') await store.compact();
-    const pairs = startsAt([0, earlier, latest, FUTURE]).flatMap((start) => {
-      const plain = overProtocol(keys, query, start);
-      return READERS.filter(({ hasOnReset }) => start.current === true || !hasOnReset).map(
-        (reader) => {
-          const own = overClient(keys, { ...query, ...start }, reader);
-          return { start, reader, plain, own };
-        },
-      );
-    });
-    const all = pairs.flatMap(({ plain, own }) => [plain, own]);
-    await eventually('all are open', () => all.every(({ isOpen }) => isOpen));
-    await change('b', 'e', 'cc');
-    const last = await leaveOnlyB();
-    const hasAll = ({ plain, own }: (typeof pairs)[number]): boolean =>
-      plain.revision >= last && own.revision >= last;
-    await eventually('all have the last revision', () => pairs.every(hasAll));
-    for (const { start, reader, plain, own } of pairs) {
-      const lines = plain.lines.filter((line) => reader.hasOnReset || line !== RESET);
-      expect([start, reader.name, own.lines]).toEqual([start, reader.name, lines]);
-    }
-  });
+  test.each(some(SELECTIONS, 7))(
+    'a watch of %j with %j agrees for every start',
+    async (keys, query) => {
+      const earlier = await put('b', 4);
+      const latest = await change('a', 'c', 'bb');
+      if (history === 'compacted') await store.compact();
+      const pairs = startsAt([0, earlier, latest, FUTURE]).flatMap((start) => {
+        const plain = overProtocol(keys, query, start);
+        return READERS.filter(({ hasOnReset }) => start.current === true || !hasOnReset).map(
+          (reader) => {
+            const own = overClient(keys, { ...query, ...start }, reader);
+            return { start, reader, plain, own };
+          },
+        );
+      });
+      const all = pairs.flatMap(({ plain, own }) => [plain, own]);
+      await eventually('all are open', () => all.every(({ isOpen }) => isOpen));
+      await change('b', 'e', 'cc');
+      const last = await leaveOnlyB();
+      const hasAll = ({ plain, own }: (typeof pairs)[number]): boolean =>
+        plain.revision >= last && own.revision >= last;
+      await eventually('all have the last revision', () => pairs.every(hasAll));
+      for (const { start, reader, plain, own } of pairs) {
+        const lines = plain.lines.filter((line) => reader.hasOnReset || line !== RESET);
+        expect([start, reader.name, own.lines]).toEqual([start, reader.name, lines]);
+      }
+    },
+  );
 });
 
 describe.each(READERS)('a reader of $name that has resumed', (reader) => {

@@ -2,6 +2,7 @@
  * Compares the two edges of REST. Both get the same requests, and every answer must be the same.
  */
 import 'reflect-metadata';
+import { amount } from '@kvstore/testing';
 import * as fc from 'fast-check';
 import {
   GatewayHarness,
@@ -146,9 +147,9 @@ function comparable({ status, headers, body: bytes }: Answer): object {
 }
 
 test.each([
-  ['requests about one key', step, 150],
-  ['transactions and batches', posted, 60],
-  ['listings', fc.oneof(step, listed, listed), 30],
+  ['requests about one key', step, amount(50, 150)],
+  ['transactions and batches', posted, amount(20, 60)],
+  ['listings', fc.oneof(step, listed, listed), amount(15, 30)],
 ])('any sequence of %s gets the same answers from both edges', async (_name, request, numRuns) => {
   const hot = await new GatewayHarness().start();
   const node = await new GatewayHarness().start();

@@ -1,5 +1,6 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { some } from '@kvstore/testing';
 import { CACHE_BYTES_MAX, DocumentCache } from './document-cache.ts';
 import { Engine } from './engine.ts';
 import type { Variables } from './plan.ts';
@@ -42,7 +43,7 @@ const CONDITIONAL = `query (${times(16, (n) => `$c${n}: Boolean!`)}) {
 const bitsOf = (at: number) =>
   Object.fromEntries(Array.from({ length: 16 }, (_, n) => [`c${n}`, (at >> n) % 2 === 1]));
 
-test.each([
+const FLOODS = [
   ['short documents', 4_000, (at: number) => call(`{ key(key: "${at}") { id text } }`)],
   ['long texts', 300, (at: number) => call(`{ key(key: "${at}${'€'.repeat(60_000)}") { id } }`)],
   [
@@ -57,15 +58,20 @@ test.each([
     (at: number) => call(`{ ${times(100, (n) => `k${n}: key(key: "${at}") { ...e }`)} } ${ENTRY}`),
   ],
   ['conditions', 1_000, (at: number) => call(CONDITIONAL, bitsOf(at))],
-])('%s do not grow the heap beyond the bound, or evict a document in use', (_, count, callAt) => {
-  const before = heapBytes();
-  const cache = new DocumentCache(engine.schema);
-  const used = call('{ __typename }');
-  const { plan } = cache.prepare(used);
-  for (let at = 0; at < count; at++) {
-    cache.prepare(callAt(at));
-    cache.prepare(used);
-  }
-  expect(heapBytes() - before).toBeLessThan(CACHE_BYTES_MAX);
-  expect(cache.prepare(used).plan).toBe(plan);
-});
+] as const;
+
+test.each(some(FLOODS, 2))(
+  '%s do not grow the heap beyond the bound, or evict a document in use',
+  (_, count, callAt) => {
+    const before = heapBytes();
+    const cache = new DocumentCache(engine.schema);
+    const used = call('{ __typename }');
+    const { plan } = cache.prepare(used);
+    for (let at = 0; at < count; at++) {
+      cache.prepare(callAt(at));
+      cache.prepare(used);
+    }
+    expect(heapBytes() - before).toBeLessThan(CACHE_BYTES_MAX);
+    expect(cache.prepare(used).plan).toBe(plan);
+  },
+);
