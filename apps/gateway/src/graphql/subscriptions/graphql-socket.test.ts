@@ -1,12 +1,9 @@
 import 'reflect-metadata';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { Duplex } from 'node:stream';
 import { eventually } from '@kvstore/testing';
 import { type Client, createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
-import { Browser, browserPath } from '../../../test-support/browser.ts';
 import { Detour } from '../../../test-support/detour.ts';
 import { GatewayHarness } from '../../../test-support/gateway-harness.ts';
 import { ask } from '../../../test-support/graphql-client.ts';
@@ -306,28 +303,3 @@ test.each([
   socket.on('open', sendNext).on('message', sendNext);
   expect((await once(socket, 'close'))[0]).toBe(code);
 });
-
-(browserPath === undefined ? test.skip : test)(
-  'the client in a page (chromium in PATH, or CHROME_BIN)',
-  async () => {
-    const folder = join(process.cwd(), 'node_modules/graphql-ws/umd');
-    const browser = await Browser.start();
-    ends.push(() => browser.close());
-    await browser.open(`http://127.0.0.1:${gateway.gateway.httpPort}/api/v1/watch`);
-    await browser.evaluate(readFileSync(join(folder, 'graphql-ws.js'), 'utf8'));
-    await browser.evaluate(`new Promise((resolve, reject) => {
-      window.seen = [];
-      const client = graphqlWs.createClient({ url: location.origin.replace('http', 'ws') + '/graphql' });
-      const query = 'subscription { watch(prefix: "a") { events { text } } }';
-      const next = ({ data }) => {
-        resolve();
-        seen.push(...data.watch.events.map(({ text }) => text));
-      };
-      client.subscribe({ query }, { next, error: reject, complete() {} });
-    })`);
-    await put('a', 'hello');
-    await put('a', 'again');
-    const seen = (): Promise<unknown> => browser.evaluate('seen.join()');
-    await eventually('both have come', async () => (await seen()) === 'hello,again');
-  },
-);

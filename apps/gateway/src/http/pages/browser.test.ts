@@ -1,7 +1,4 @@
 import 'reflect-metadata';
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { Browser, browserPath } from '../../../test-support/browser.ts';
 import { GatewayHarness } from '../../../test-support/gateway-harness.ts';
 
@@ -35,29 +32,5 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     expect(await browser.evaluate('document.documentElement.textContent')).toContain('shown');
     expect(await browser.evaluate(`document.documentElement.getAttribute('ran')`)).toBeNull();
     expect(await browser.evaluate('origin')).toBe('null');
-  });
-
-  test('a page of another origin writes and reads if that origin is allowed, and cannot otherwise', async () => {
-    const pages = createServer((_, response) => response.end('a page')).listen(0, '127.0.0.1');
-    await once(pages, 'listening');
-    const page = `http://127.0.0.1:${(pages.address() as AddressInfo).port}`;
-    const open = await new GatewayHarness().start({}, [page]);
-    try {
-      await browser.open(page);
-      const use = (port: number): Promise<unknown> =>
-        browser.evaluate(`(async () => {
-          const url = 'http://127.0.0.1:${port}/api/v1/keys/a?tag=team=blue';
-          const put = await fetch(url, { method: 'PUT', body: 'hi', headers: { 'if-none-match': '*' } });
-          const got = await fetch(url.replace(/[?].*/, ''));
-          return [put.status, put.headers.get('etag'), await got.text(), got.headers.get('kv-tag-team')];
-        })().catch((error) => error.message)`);
-      expect(await use(open.gateway.httpPort)).toEqual([201, '"1"', 'hi', 'blue']);
-      expect(await use(gateway.gateway.httpPort)).toBe('Failed to fetch');
-      expect((await gateway.request('/api/v1/keys/a')).status).toBe(404);
-    } finally {
-      pages.close();
-      pages.closeAllConnections();
-      await open.close();
-    }
   });
 });

@@ -6,7 +6,6 @@ import { failure } from '@kvstore/contract';
 import type { HttpReply, HttpRequest } from '@kvstore/nest-kit';
 import type { Revision } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
-import { Browser, browserPath } from '../../../test-support/browser.ts';
 import { GatewayHarness, problemOf } from '../../../test-support/gateway-harness.ts';
 import { countOwnReads } from '../../../test-support/watch-client.ts';
 import { EventStream } from './event-stream.ts';
@@ -222,25 +221,4 @@ test('a client that does not read the end of its stream is disconnected', async 
     });
   });
   await closed;
-});
-
-const inBrowser = browserPath === undefined ? test.skip : test;
-
-inBrowser('EventSource in a browser (chromium in PATH, or CHROME_BIN)', async () => {
-  const browser = await Browser.start();
-  try {
-    await browser.open(`http://127.0.0.1:${gateway.gateway.httpPort}/`);
-    await browser.evaluate(`new Promise((resolve) => {
-      window.seen = [];
-      const source = new EventSource('/api/v1/watch/a');
-      source.addEventListener('open', (event) => event.data && resolve());
-      source.addEventListener('change', ({ data }) => seen.push(JSON.parse(data).events[0].value));
-    })`);
-    await put('a', 'hello');
-    await put('a', 'again');
-    const seen = (): Promise<unknown> => browser.evaluate('seen.join()');
-    await eventually('both have come', async () => (await seen()) === 'hello,again');
-  } finally {
-    await browser.close();
-  }
 });

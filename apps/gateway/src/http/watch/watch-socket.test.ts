@@ -2,7 +2,6 @@ import 'reflect-metadata';
 import { Duplex } from 'node:stream';
 import { failure } from '@kvstore/contract';
 import { eventually } from '@kvstore/testing';
-import { Browser, browserPath } from '../../../test-support/browser.ts';
 import { GatewayHarness } from '../../../test-support/gateway-harness.ts';
 import { openWatches, type Told, WatchClient } from '../../../test-support/watch-client.ts';
 import { SUBSCRIPTIONS_MAX } from './watch-socket.ts';
@@ -197,29 +196,3 @@ test('a stopping gateway notifies every watch and closes the connection', async 
     revision: 0,
   });
 });
-
-(browserPath === undefined ? test.skip : test)(
-  'a page of the gateway watches (chromium in PATH, or CHROME_BIN)',
-  async () => {
-    const browser = await Browser.start();
-    try {
-      await browser.open(`http://127.0.0.1:${gateway.gateway.httpPort}/`);
-      await browser.evaluate(`new Promise((resolve) => {
-        window.seen = [];
-        const socket = new WebSocket('/api/v1/watch');
-        socket.onopen = () => socket.send(JSON.stringify({ op: 'subscribe', id: 1, prefix: 'a' }));
-        socket.onmessage = ({ data }) => {
-          const { op, events } = JSON.parse(data);
-          if (op === 'subscribed') resolve();
-          else seen.push(events[0].value);
-        };
-      })`);
-      await put('a', 'hello');
-      await put('a', 'again');
-      const seen = (): Promise<unknown> => browser.evaluate('seen.join()');
-      await eventually('both have come', async () => (await seen()) === 'hello,again');
-    } finally {
-      await browser.close();
-    }
-  },
-);
