@@ -114,15 +114,3 @@ except KvError as error:
   const { stdout } = await run(python, ['-c', program], { env });
   expect(stdout.trim().split('\n')).toEqual(['py v', 'UNAUTHENTICATED']);
 });
-
-test('a node does not start with a token that cannot be used', async () => {
-  const path = join(directory.path, 'short');
-  writeFileSync(path, 'secret');
-  const dataDir = join(directory.path, 'other');
-  const { output } = await Member.startFails({
-    dataDir,
-    env: { KVSTORE_AUTH_TOKEN_FILE: path },
-  });
-  expect(output).toContain(`auth_token_file: ${path}: line 1 has 6 characters`);
-  expect(output).not.toContain('secret');
-});

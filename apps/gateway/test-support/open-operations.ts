@@ -13,7 +13,8 @@ import {
 } from '@kvstore/service';
 import type { MemoryKvCluster } from './memory-kv-cluster.ts';
 
-export function openOperations(client: MemoryKvCluster, log = new KvLogger('fatal')) {
+export function openOperations(client: MemoryKvCluster) {
+  const log = new KvLogger('fatal');
   const metrics = new MetricRegistry();
   const { calls, watches } = new Service({
     features: API_FEATURES,

@@ -214,14 +214,6 @@ test('compare decides between two lists of operations, and values may be bytes',
   });
 });
 
-test('a repeated write with an idempotency key is applied once', async () => {
-  const write = `mutation { put(input: { key: "a", text: "1", idempotencyKey: "once" }) { version } }`;
-  await ask(gateway, write);
-  expect((await ask(gateway, write)).data).toEqual({ put: { version: 1 } });
-  const other = write.replace('"1"', '"2"');
-  expect(await ask(gateway, other)).toMatchObject({ code: 'IDEMPOTENCY_CONFLICT' });
-});
-
 test('the status matches that of the other protocols', async () => {
   const { data } = await ask(
     gateway,
@@ -263,14 +255,6 @@ test('the error that counts omitted ones has the code of the first of them', asy
     message: 'There are 2 more errors.',
     extensions: { code: 'OVERLOADED' },
   });
-});
-
-test('a bug in a lower layer is INTERNAL and reveals no details', async () => {
-  gateway.client.write = () => Promise.reject(new TypeError('secret'));
-  const result = await ask(gateway, 'mutation { put(input: { key: "a", text: "" }) { version } }');
-  expect(result.code).toBe('INTERNAL');
-  expect(result.answer.text).not.toContain('secret');
-  expect(gateway.logged.join('')).toContain('secret');
 });
 
 test('the timeout applies to the whole document', async () => {

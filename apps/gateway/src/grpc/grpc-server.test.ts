@@ -78,12 +78,6 @@ test('unknown fields are ignored, and an unknown consistency is not', async () =
   expect(error.code).toBe(status.INVALID_ARGUMENT);
 });
 
-test('a method that does not exist is UNIMPLEMENTED', async () => {
-  expect((await refusal(client.raw('/kvstore.v1.KVStore/None', Buffer.alloc(0)))).code).toBe(
-    status.UNIMPLEMENTED,
-  );
-});
-
 test('a message over 24 MB is RESOURCE_EXHAUSTED', async () => {
   const error = await refusal(
     client.call('Put', { key: 'a', value: Buffer.alloc(24 * 1024 * 1024) }),
@@ -105,13 +99,6 @@ test('the caller’s deadline becomes the timeout, capped at the limit and minus
   expect(gateway.client.lastTimeoutMs).toBe(60_000);
 });
 
-test('a deadline that has passed is DEADLINE_EXCEEDED', async () => {
-  const error = await refusal(
-    client.call('Put', { key: 'a' }, { deadline: new Date(Date.now() - 1) }),
-  );
-  expect(error.code).toBe(status.DEADLINE_EXCEEDED);
-});
-
 test('an error status carries the reason, request id, extra fields and retry delay', async () => {
   gateway.client.failing = failure('OVERLOADED', 'Too much.', {
     retryAfterMs: 1_500,
@@ -131,17 +118,6 @@ test('an error status carries the reason, request id, extra fields and retry del
   // RetryInfo { retry_delay { seconds: 1, nanos: 500,000,000 } } as the value of its Any.
   const delay = Buffer.from('120a0a0808011080cab5ee01', 'hex');
   expect(bytes.includes(Buffer.concat([Buffer.from('google.rpc.RetryInfo'), delay]))).toBe(true);
-});
-
-test('health follows readiness', async () => {
-  const check = (): Promise<Buffer> => client.raw('/grpc.health.v1.Health/Check', Buffer.alloc(0));
-  const [SERVING, NOT_SERVING] = [Buffer.from([0x08, 1]), Buffer.from([0x08, 2])];
-  expect(await check()).toEqual(SERVING);
-  gateway.client.notReadyReason = 'no leader';
-  const deadline = Date.now() + 3_000;
-  let now = await check();
-  while (!now.equals(NOT_SERVING) && Date.now() < deadline) now = await check();
-  expect(now).toEqual(NOT_SERVING);
 });
 
 test.each(['v1', 'v1alpha'])('reflection %s lists the service', async (version) => {

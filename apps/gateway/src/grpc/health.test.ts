@@ -63,6 +63,7 @@ test('a watcher receives the current health and each change', async () => {
   expect(await port.end).toBe(status.CANCELLED);
   gateway.client.notReadyReason = 'no leader';
   expect(await store.next()).toEqual({ status: 'NOT_SERVING' });
+  expect(await ask('Check', { service: '' })).toEqual({ status: 'NOT_SERVING' });
   gateway.client.notReadyReason = undefined;
   expect(await store.next()).toEqual({ status: 'SERVING' });
 });

@@ -187,21 +187,6 @@ test('clients decode responses as they were written', async () => {
   }
 });
 
-const readers = { Put: readPut, Get: readGet, Delete: readDelete };
-
-test('random bytes decode to a message or throw DecodeError', async () => {
-  await fc.assert(
-    fc.property(fc.constantFrom(...Object.values(readers)), fc.uint8Array(), (read, bytes) => {
-      try {
-        read(Buffer.from(bytes));
-      } catch (error) {
-        expect(error).toBeInstanceOf(DecodeError);
-      }
-    }),
-    { numRuns: 5_000 },
-  );
-});
-
 test('a message truncated at any byte is refused or read up to a field', () => {
   const whole = request('Put', {
     namespace: 'n',

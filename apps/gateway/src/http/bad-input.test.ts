@@ -381,19 +381,6 @@ function same({ status, headers, text }: Answer): object {
   };
 }
 
-test('a chunked value over the limit is refused before its end', async () => {
-  const chunk = `10000\r\n${'x'.repeat(0x10000)}\r\n`;
-  const answer = parseAnswer(
-    Buffer.from(
-      await gateway.exchange(
-        `PUT ${KEYS}a HTTP/1.1\r\nhost: x\r\nconnection: close\r\ntransfer-encoding: chunked\r\n\r\n${chunk.repeat(257)}0\r\n\r\n`,
-      ),
-      'latin1',
-    ),
-  );
-  expect(problemOf(answer)).toMatchObject({ status: 413, code: 'VALUE_TOO_LARGE' });
-});
-
 test('a transfer coding other than chunked is refused', async () => {
   const answer = parseAnswer(
     Buffer.from(

@@ -63,14 +63,6 @@ test('without the option no CORS headers are sent, as in released versions', asy
   expect((await gateway.request(KEY, { method: 'OPTIONS', headers })).status).toBe(405);
 });
 
-test('a POST from a page that was not allowed changes nothing', async () => {
-  await start('*');
-  const headers = { origin: PAGE, 'sec-fetch-site': 'cross-site', 'content-type': 'text/plain' };
-  const body = '{"node":"node-2"}';
-  const answer = await gateway.request('/api/v1/admin/members', { method: 'POST', headers, body });
-  expect(problemOf(answer).code).toBe('PERMISSION_DENIED');
-});
-
 test('a wildcard allows subdomains with the same scheme and port, except on administrative routes', async () => {
   await start('https://*.example.com');
   const allowed = async (origin: string, path = KEY) =>

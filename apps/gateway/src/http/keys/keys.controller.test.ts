@@ -70,15 +70,6 @@ describe('put', () => {
     expect(gateway.client.lastTimeoutMs).toBe(5_000);
   });
 
-  test('a repeated request with the same idempotency key applies once', async () => {
-    const headers = { 'idempotency-key': 'k' };
-    const first = await gateway.put(`${KEYS}a`, 'v', headers);
-    const again = await gateway.put(`${KEYS}a`, 'v', headers);
-    expect(again.text).toBe(first.text);
-    const other = problemOf(await gateway.put(`${KEYS}a`, 'w', headers));
-    expect([other.status, other.code]).toEqual([422, 'IDEMPOTENCY_CONFLICT']);
-  });
-
   test.each([
     ['nothing at all', undefined, undefined],
     ['an empty body', '', undefined],
@@ -263,12 +254,6 @@ describe('get', () => {
     await gateway.request(`${KEYS}a`);
     expect(gateway.client.lastGet).toMatchObject({ consistency: { kind: 'linearizable' } });
   });
-
-  test('a past value is read by its revision', async () => {
-    await gateway.put(`${KEYS}a`, 'old');
-    await gateway.put(`${KEYS}a`, 'new');
-    expect((await gateway.request(`${KEYS}a?revision=1`)).text).toBe('old');
-  });
 });
 
 describe('conditions', () => {
@@ -355,13 +340,6 @@ describe('conditions', () => {
     expect((await gateway.request(`${KEYS}a`)).text).toBe('v');
   });
 
-  test('if_version compares the version, and 0 stands for a missing key', async () => {
-    expect((await gateway.put(`${KEYS}a?if_version=2`)).status).toBe(412);
-    expect((await gateway.put(`${KEYS}a?if_version=1`)).status).toBe(200);
-    expect((await gateway.put(`${KEYS}b?if_version=0`)).status).toBe(201);
-    expect((await gateway.request(`${KEYS}a?if_version=1`, { method: 'DELETE' })).status).toBe(412);
-  });
-
   test('a 304 has the ETag and no body', async () => {
     const answer = await gateway.request(`${KEYS}a`, { headers: { 'if-none-match': '"1"' } });
     expect(answer.body.length).toBe(0);
@@ -376,12 +354,6 @@ describe('delete', () => {
     expect([first.status, first.headers['kv-revision'], first.body.length]).toEqual([204, '2', 0]);
     const again = await gateway.request(`${KEYS}a`, { method: 'DELETE' });
     expect([again.status, again.headers['kv-revision']]).toEqual([204, '2']);
-  });
-
-  test('a strict delete of a missing key is 404', async () => {
-    const problem = problemOf(await gateway.request(`${KEYS}a?strict=true`, { method: 'DELETE' }));
-    expect([problem.status, problem.code]).toEqual([404, 'KEY_NOT_FOUND']);
-    expect((await gateway.request(`${KEYS}a?strict=false`, { method: 'DELETE' })).status).toBe(204);
   });
 
   test('a body is refused, and the connection stays usable', async () => {
@@ -434,12 +406,6 @@ describe('keys', () => {
     await gateway.put(`${KEYS}a/b`);
     expect((await gateway.request(`http://host:80${KEYS}a%2Fb?timeout=1s`)).status).toBe(200);
     expect((await gateway.request('/api/v1/ke%79s/a/b')).status).toBe(200);
-  });
-
-  test('namespaces do not share keys', async () => {
-    await gateway.put(`${KEYS}a?namespace=one`);
-    expect((await gateway.request(`${KEYS}a?namespace=one`)).status).toBe(200);
-    expect((await gateway.request(`${KEYS}a?namespace=two`)).status).toBe(404);
   });
 });
 

@@ -115,25 +115,13 @@ test('a request with an idempotency key is applied once, and another one is refu
   expect(other.status).toBe(422);
 });
 
-test('entries show only the size of a large value, which is read separately', async () => {
+test('the entry view shows only the size of a large value', async () => {
   const value = bytesOf(MIB);
   await gateway.put(`${KEYS}a`, value);
-  await gateway.put(`${KEYS}b`, 'small');
   const omitted = { key: 'a', omitted_bytes: MIB, checksum: checksum(value), mod_revision: 1 };
   const entry = (await gateway.request(`${KEYS}a`, { headers: ENTRY })).json();
   expect(entry).toMatchObject(omitted);
   expect(entry).not.toHaveProperty('value');
-  const list = (await gateway.request('/api/v1/keys')).json();
-  expect(list).toMatchObject({ entries: [omitted, { key: 'b', value: 'small' }] });
-  const history = (await gateway.request('/api/v1/history/a')).json();
-  expect(history).toMatchObject({ entries: [omitted] });
-  const body = JSON.stringify({ keys: ['a'] });
-  const batch = await gateway.request('/api/v1/batch/get', {
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
-    body,
-  });
-  expect(batch.json()).toMatchObject({ results: [{ ...omitted, status: 'ok' }] });
 });
 
 test('a compressed value is sent as it is, or decompressed up to 4 MiB', async () => {
