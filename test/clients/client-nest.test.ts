@@ -5,9 +5,13 @@ import { InjectKv, kvHealth, KvModule, kvToken } from '@kvstore/client/nest';
 import { Injectable, Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { Test } from '@nestjs/testing';
-import { storeForTests } from '../support/store.ts';
+import { GatewayHarness } from '../../apps/gateway/test-support/gateway-harness.ts';
 
-const node = storeForTests('npm start');
+const gateway = new GatewayHarness();
+const address = () => `127.0.0.1:${gateway.gateway.httpPort}`;
+
+beforeAll(() => gateway.start());
+afterAll(() => gateway.close());
 
 @Injectable()
 class Carts {
@@ -22,13 +26,13 @@ class Carts {
 @Module({ providers: [Carts], exports: [Carts] })
 class CartsModule {}
 
-@Module({ providers: [{ provide: 'ADDRESS', useFactory: () => node.rest }], exports: ['ADDRESS'] })
+@Module({ providers: [{ provide: 'ADDRESS', useFactory: address }], exports: ['ADDRESS'] })
 class SettingsModule {}
 
 async function start(isGlobal = true) {
   @Module({
     imports: [
-      KvModule.forRoot({ endpoints: node.rest, isGlobal }),
+      KvModule.forRoot({ endpoints: address(), isGlobal }),
       KvModule.forRootAsync({
         name: 'sessions',
         imports: [SettingsModule],
@@ -69,16 +73,16 @@ test('watches, leases and locks end with the application', async () => {
   expect(await watch.next()).toEqual({ value: undefined, done: true });
   await refused;
   expect(lock.signal.aborted).toBe(true);
-  const after = new KvClient(node.rest);
+  const after = new KvClient(address());
   expect(await after.get('online')).toBeUndefined();
   await (await after.namespace('other').lock('job', { wait: 0 })).release();
 });
 
 test('a client that a test provides stays open when the application closes', async () => {
-  await using kv = new KvClient(node.rest);
+  await using kv = new KvClient(address());
   const lock = await kv.lock('provided', { ttl: '1h' });
   const app = await Test.createTestingModule({
-    imports: [KvModule.forRoot({ endpoints: node.rest })],
+    imports: [KvModule.forRoot({ endpoints: address() })],
   })
     .overrideProvider(KvClient)
     .useValue(kv)
@@ -88,7 +92,7 @@ test('a client that a test provides stays open when the application closes', asy
 });
 
 test('health says whether the store answers', async () => {
-  expect(await kvHealth(new KvClient(node.rest))).toEqual({ kvstore: { status: 'up' } });
+  expect(await kvHealth(new KvClient(address()))).toEqual({ kvstore: { status: 'up' } });
   const fetch = () => Promise.reject(new Error('gone'));
   const gone = new KvClient('gone', { fetch, retry: false });
   expect(await kvHealth(gone, 'sessions')).toEqual({
