@@ -40,7 +40,10 @@ describe.each(releasesWith('schema'))('%s', (release) => {
     const { violations = [] } = await kv.call('SchemaCheck', { prefix: 'days/' });
     expect(violations).toMatchObject(recorded.hasInexact ? [{ key: 'days/inexact' }] : []);
     expect((await kv.get('days/inexact'))?.text()).toBe(recorded.hasInexact ? '1' : undefined);
-    await expect(kv.put('days/negative', -DAY_MS)).rejects.toMatchObject(VIOLATION);
+    await expect(kv.put('days/half', DAY_MS / 2)).rejects.toMatchObject(VIOLATION);
+    // Only 0.2.0 enforced the keywords beside a `$ref` of draft 7.
+    const negative = await kv.put('days/negative', -DAY_MS).catch((error: unknown) => error);
+    expect(negative).toMatchObject(release === '2176e1d4' ? VIOLATION : { version: 1 });
     await expect(kv.put('new/a', 1.5)).rejects.toMatchObject(VIOLATION);
   });
 

@@ -24,14 +24,16 @@ test.each(releasesWith('sink'))(
       const { rest } = await Member.start({ dataDir, env: { ...env, ...clockAt(timeMs) } });
       await writeChanges(rest);
       const atHook = async () => [...new Set([...delivered, ...(await idsAt(hook))])];
-      for (const ids of [atHook, () => idsAt(stream)]) {
+      // The node was killed longer ago than the stream's duplicate window, so events may come twice.
+      const atStream = async () => [...new Set(await idsAt(stream))];
+      for (const ids of [atHook, atStream]) {
         await eventually('all events arrive', async () => (await ids()).length >= 3 * CHANGES);
       }
       const kv = new KvClient(rest, { timeout: '60s' });
       const { changes = [] } = await kv.call('Changes', { after: '0' });
       const ids = changes.map(({ id }) => id);
       expect(await atHook()).toEqual(ids);
-      expect(await idsAt(stream)).toEqual(ids);
+      expect(await atStream()).toEqual(ids);
     } finally {
       await Promise.all([hook.close(), stream.close()]);
     }

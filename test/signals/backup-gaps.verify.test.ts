@@ -14,6 +14,7 @@ import { type Period, periodsOf, run, succeed, untilPrinted } from './backup-ste
 type Variables = Readonly<Record<string, string>>;
 type Store = Pick<Member, 'rest'> & { stop(): Promise<unknown> };
 
+const NO_BACKUPS = { KVSTORE_BACKUP_TYPE: 'none' };
 const WITH_A_GAP = [{ state: 'restorable' }, { state: 'gap' }, { state: 'restorable' }];
 /** After this time, the sessions of stopped gateways have expired. */
 const LATER_MS = 600_000;
@@ -75,6 +76,7 @@ test('log that is compacted while backups are off is a gap', async () => {
   for (let piece = 0; piece < 2; piece++) await writeAndVerify(node);
   await node.stop();
   node = await start({
+    ...NO_BACKUPS,
     KVSTORE_LOG_RESERVE: '1MB',
     KVSTORE_LOG_LAG_LIMIT: '1MB',
     KVSTORE_MEMTABLE_SIZE: '4MB',
@@ -111,10 +113,10 @@ async function upgradeWithoutBackups(kind: 'node' | 'member') {
     (kind === 'node' ? start : startMember)({ ...clock, ...env });
   const backups = storeSettings(directory.path, 'plain');
   const encryption = { KVSTORE_ENCRYPTION_KEY_FILE: newKey('master.key') };
-  const plain = await startStore({});
+  const plain = await startStore(NO_BACKUPS);
   await succeed(plain, 'put unarchived 1');
   await plain.stop();
-  const store = await startStore(encryption);
+  const store = await startStore({ ...NO_BACKUPS, ...encryption });
   const resumeBackups = () => store.stop().then(() => startStore({ ...backups, ...encryption }));
   return { store, resumeBackups };
 }

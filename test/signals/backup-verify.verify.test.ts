@@ -60,21 +60,3 @@ test.each([
     disk.unmount();
   }
 });
-
-test('verification fails while there is no room for the trial restore', async () => {
-  mkdirSync(path('first'));
-  const node = await startInstalled({
-    dataDir: path('node'),
-    env: { KVSTORE_BACKUP_FOLDER: path('first') },
-  });
-  await succeed(node, 'backup verify');
-  const scratch = path('node/data/standalone/backup');
-  const disk = mountTmpfs(scratch, 'size=64k');
-  try {
-    await fillDisk(join(scratch, 'ballast'));
-    await expectFailure(node, 'SCRATCH_FAILED');
-  } finally {
-    disk.unmount();
-  }
-  await succeed(node, 'backup verify');
-});

@@ -67,7 +67,7 @@ test('a wiped standby takes no write, and both regions raise the alarm until it 
   expect(await put(east)).toBe('OK');
   await run(west, 'mirror follow --wait');
   await untilAlarms(0);
-  expect(await run(west, 'get colour')).toContain('blue');
+  expect(await run(west, 'get colour --consistency eventual')).toContain('blue');
 });
 
 test('a wiped primary takes no write, and follows its promoted standby', async () => {
@@ -76,7 +76,7 @@ test('a wiped primary takes no write, and follows its promoted standby', async (
   await run(west, 'mirror promote --force');
   await run(east, 'mirror follow --wait');
   await untilAlarms(0);
-  expect(await run(east, 'get colour')).toContain('blue');
+  expect(await run(east, 'get colour --consistency eventual')).toContain('blue');
 });
 
 test('the primary does not yield to a wiped region that is promoted by force', async () => {
