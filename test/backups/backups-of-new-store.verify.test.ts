@@ -27,7 +27,7 @@ test('the gateway and the backup service follow the new store, which gets its ow
   const nats = await NatsServer.start({ jetstream: true });
   const port = await freePort();
   const http = `http://127.0.0.1:${port}`;
-  const start = (app: App, dataDir: string) =>
+  const start = (app: App, dataDir: string, env = {}) =>
     Member.launch({
       dataDir: path(dataDir),
       app,
@@ -37,6 +37,7 @@ test('the gateway and the backup service follow the new store, which gets its ow
         KVSTORE_INITIAL_CLUSTER: 'node-1',
         KVSTORE_NATS_URL: nats.url,
         ...(app === 'backup' && { KVSTORE_BACKUP_FOLDER: path('backups') }),
+        ...env,
       },
     });
   const startStore = () => [start('consensus', 'node'), start('storage', 'node')];
@@ -76,6 +77,11 @@ test('the gateway and the backup service follow the new store, which gets its ow
   await backUp();
   expect(await run('backup', 'list')).not.toContain(oldBackup);
   expect(await run('backup', 'restore', `--backup=${oldBackup}`)).toContain(oldId);
+  // The old store had a user, so its restore closes a gateway without credentials.
+  await eventually('the gateway is closed', async () => (await statusOfRead()) === 503);
+  const opening = { KVSTORE_OPEN_ACCESS: 'true', KVSTORE_HTTP_PORT: '0' };
+  start('gateway', 'opener', { ...opening, KVSTORE_GATEWAY_NAME: 'opener' });
+  await eventually('the gateway is open', async () => (await statusOfRead()) === 200);
   expect(await run('get', 'a')).toContain('old');
   expect(await run('backup', 'verify')).toContain('restorable');
   expect(filesIn(path('backups', oldId))).toEqual(oldFiles);

@@ -138,10 +138,14 @@ test.each(['node', 'member'] as const)(
   },
 );
 
-test('log that a reseal was told to discard is a gap', async () => {
+test('after a reseal has discarded log, the backups of 0.2.0 stay beside a new history', async () => {
   const { store, resumeBackups } = await upgradeWithoutBackups('node');
+  const backups = () => globSync(path('backups/*/backups/*.json'));
+  const oldBackups = backups();
   await succeed(store, 'encryption reseal --discard-unarchived');
   const resumed = await resumeBackups();
-  for (let piece = 0; piece < 2; piece++) await writeAndVerify(resumed);
-  expect(await periodsOf(resumed)).toMatchObject(WITH_A_GAP);
+  await writeAndVerify(resumed);
+  expect((resumed as Member).output).toContain('"code":"NEW_HISTORY"');
+  expect(await periodsOf(resumed)).toMatchObject([{ state: 'restorable' }]);
+  expect(backups().filter((file) => oldBackups.includes(file))).toHaveLength(2);
 });

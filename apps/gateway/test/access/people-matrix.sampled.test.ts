@@ -76,7 +76,9 @@ async function checkAnswers(name: OperationName, request: string, send: Send): P
       const [one, other] = await Promise.all(
         worlds.map((world) => send(world, login, request.replaceAll(OWN, folder))),
       );
-      const isDenied = isAdministrative || !may(observer, name, folder);
+      // The prefix of an index is checked for a `*` before the caller's rights.
+      const isInvalid = name === 'IndexAdd' && folder.includes('*');
+      const isDenied = !isInvalid && (isAdministrative || !may(observer, name, folder));
       const asked = { sub: observer.sub, folder };
       expect({
         ...asked,

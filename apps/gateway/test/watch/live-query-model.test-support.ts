@@ -118,8 +118,11 @@ export class LiveQueryModel {
 
   #watchWithClient(query: Query): void {
     const view = new View('kv.watch', query);
+    const { eq = [], ...live } = query.live ?? {};
     const watch = this.#kv.watch(query.prefix, {
-      ...query.live,
+      ...live,
+      // The client refuses an empty array.
+      ...(eq.length > 0 && { eq }),
       ...query.window,
       current: true,
     });
