@@ -18,7 +18,7 @@ export const CI_SUITES = [
   'test/cluster/members/{membership,second-store}',
   'test/backups/{backup-damage,recover,restore}',
   // Access and encryption.
-  'test/access/{access,open-gateway}',
+  'test/access/{access,open-gateway,protection}',
   'test/access/encryption/encryption',
   // The stored data of every release, and an upgrade from the newest one.
   'test/releases/stored-*',
