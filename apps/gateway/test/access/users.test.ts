@@ -1,12 +1,11 @@
 /** Users and roles as their administrator sees them, through a whole gateway. */
 import 'reflect-metadata';
 import { KvClient, type KvError } from '@kvstore/client';
-import { Shutdown } from '@kvstore/lifecycle';
-import { KvLogger } from '@kvstore/lifecycle/logs';
 import { openVerifiers, TokenAuthenticator } from '@kvstore/service';
 import { eventually } from '@kvstore/testing';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
+import { Shutdown } from '@kvstore/lifecycle';
 
 const TOKEN = 'token-of-the-store-1234';
 const ADMIN = ['kvstore:*', 'cluster:*', 'backup:*'];
@@ -17,16 +16,9 @@ afterEach(async () => {
   for (const gateway of gateways.splice(0)) await gateway.close();
 });
 
-/** By default any password is accepted, because checking a hash is slow. */
-async function start(logins?: Parameters<typeof userAuthenticator>[1]): Promise<GatewayHarness> {
+async function start(tokens?: TokenAuthenticator): Promise<GatewayHarness> {
   const gateway = new GatewayHarness();
-  const authenticator = userAuthenticator(gateway, { password: async () => true, ...logins });
-  gateways.push(await gateway.start({}, [], authenticator));
-  return gateway;
-}
-
-function realVerifiers(): ReturnType<typeof openVerifiers> {
-  const log = new KvLogger('fatal');
+  const { log } = gateway;
   const config = {
     jwtIssuer: undefined,
     jwtAudience: undefined,
@@ -37,7 +29,14 @@ function realVerifiers(): ReturnType<typeof openVerifiers> {
     ldapUserDn: undefined,
     ldapCaFile: undefined,
   };
-  return openVerifiers(config, { log, shutdown: new Shutdown({ log }) });
+  const verifiers = await openVerifiers(config, { log, shutdown: new Shutdown({ log }) });
+  await gateway.start(
+    {},
+    [],
+    userAuthenticator(gateway, { ...verifiers, ...(tokens && { tokens }) }),
+  );
+  gateways.push(gateway);
+  return gateway;
 }
 
 type Login = Pick<NonNullable<ConstructorParameters<typeof KvClient>[1]>, 'user' | 'token'>;
@@ -59,7 +58,7 @@ async function withAnn(): Promise<GatewayHarness> {
 }
 
 test('the first user has to be an administrator, and from then on credentials are needed', async () => {
-  const gateway = await start(await realVerifiers());
+  const gateway = await start();
   const open = as(gateway);
   expect(await open.call('WhoAmI', {})).toMatchObject({
     principal: 'anonymous',
@@ -84,7 +83,7 @@ test('the first user has to be an administrator, and from then on credentials ar
 });
 
 test("the last administrator can be removed only with the store's token", async () => {
-  const gateway = await start({ tokens: new TokenAuthenticator([TOKEN]) });
+  const gateway = await start(new TokenAuthenticator([TOKEN]));
   const owner = as(gateway, { token: TOKEN });
   await owner.call('RoleSet', { role: 'admin', permissions: ADMIN });
   await owner.call('UserSet', { username: 'ann', roles: ['admin'], password: PASSWORD });
