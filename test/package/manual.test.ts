@@ -4,8 +4,9 @@
  */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { brokenLinks, linksOf } from '../../scripts/docs/links.ts';
 import { root } from '../support/member.ts';
-import { brokenLinks, linksOf, matchesInCode, namedPages } from './manual.ts';
+import { matchesInCode, namedPages } from './manual.ts';
 
 const ALWAYS_PACKED = ['README.md', 'LICENSE', 'package.json'];
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
