@@ -35,7 +35,8 @@ export async function findProblems(root: string, files: readonly string[]): Prom
   const paths = [...new Set(files.flatMap(withFolders))];
   for (const page of files.filter((file) => file.endsWith('.md'))) {
     const text = readFileSync(join(root, page), 'utf8');
-    const nodes = leavesOf(await parsers.markdown.parse(text, {} as ParserOptions));
+    const tree = (await parsers.markdown.parse(text, {} as ParserOptions)) as MarkdownNode;
+    const nodes = leavesOf(tree);
     for (const [index, node] of nodes.entries()) {
       const place = `${page}:${node.position.start.line}`;
       if (isEmptyBlock(node, nodes[index + 1])) problems.push(`${place}: the block is empty`);
