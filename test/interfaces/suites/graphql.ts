@@ -70,7 +70,7 @@ export function testGraphql(store: Store): void {
   });
 
   test('the subscription and the query of the README see its mutation', async () => {
-    const query = codeOf('README.md', 'KVStore', 'graphql');
+    const query = codeOf('README.md', 'Watch a change', 'graphql');
     const url = `${store.rest}/graphql`;
     const client = createClient({ url: url.replace('http', 'ws') });
     const watch = client.iterate({ query, operationName: 'Watch' });
