@@ -211,7 +211,15 @@ export interface WatchedEvent {
 
 export interface Violation {
   readonly rule:
-    'once' | 'definite-error' | 'rights' | 'watch' | 'progress' | 'quota' | 'history' | 'author';
+    | 'once'
+    | 'definite-error'
+    | 'rights'
+    | 'watch'
+    | 'progress'
+    | 'quota'
+    | 'history'
+    | 'author'
+    | 'fields';
   readonly reason: string;
   readonly calls: readonly Call[];
 }

@@ -55,7 +55,8 @@ export async function runModel(
     ? startStandalone(circumstances, build)
     : startCluster(layout, circumstances, build, dice));
   try {
-    const { history, log } = await new SeedRun(circumstances, product, deployment, dice).run();
+    const run = new SeedRun(circumstances, product, deployment, dice, diceOf(seed, 'fields'));
+    const { history, log } = await run.run();
     const violations = log ? violationsOf(history, log, circumstances) : history.violations;
     const seconds = (performance.now() - began) / 1_000;
     const report = { seed, circumstances, history, log, violations, seconds };
@@ -71,17 +72,25 @@ class SeedRun {
   readonly #product: Product;
   readonly #deployment: Deployment;
   readonly #dice: Dice;
+  readonly #fieldDice: Dice;
   readonly #admin: Administrator;
   readonly #rights: Rights;
   readonly #faults: CallerFaults;
   readonly #history = new History();
   readonly #usages: FolderUsage[] = [];
 
-  constructor(circumstances: Circumstances, product: Product, deployment: Deployment, dice: Dice) {
+  constructor(
+    circumstances: Circumstances,
+    product: Product,
+    deployment: Deployment,
+    dice: Dice,
+    fieldDice: Dice,
+  ) {
     this.#circumstances = circumstances;
     this.#product = product;
     this.#deployment = deployment;
     this.#dice = dice;
+    this.#fieldDice = fieldDice;
     this.#admin = new Administrator(
       deployment,
       deployment.logins.admin,
@@ -256,6 +265,7 @@ class SeedRun {
         drawTimeoutMs,
       },
       dice: this.#dice,
+      fieldDice: this.#fieldDice,
       logins,
       Client: this.#product.Client,
       transport: this.#circumstances.transport,

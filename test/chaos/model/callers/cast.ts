@@ -18,6 +18,8 @@ import { Caller, type Scene } from './caller.ts';
 export interface CastOptions {
   readonly scene: Scene;
   readonly dice: Dice;
+  /** Draws the further fields of GraphQL requests. */
+  readonly fieldDice: Dice;
   readonly logins: Logins;
   readonly Client: typeof KvClient;
   readonly transport: Transport;
@@ -75,12 +77,12 @@ function plainWire(
   protocol: (typeof PROTOCOLS)[number],
   person: Person,
 ): Wire {
-  const { logins, httpAddresses, grpcAddresses: addresses } = options;
+  const { scene, fieldDice, logins, httpAddresses, grpcAddresses: addresses } = options;
   const authorization = authorizationOf(logins.credentials[person]);
   const turn = PEOPLE.indexOf(person);
   if (protocol !== 'grpc') {
     const http = new Http(httpAddresses, authorization, turn);
-    return protocol === 'rest' ? new RestWire(http) : new GraphqlWire(http, options.scene.version);
+    return protocol === 'rest' ? new RestWire(http) : new GraphqlWire(http, scene, fieldDice);
   }
   const { certificate } = logins.credentials[person];
   const security = logins.ca

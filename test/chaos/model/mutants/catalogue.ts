@@ -341,4 +341,16 @@ export const MUTANTS: readonly ProductMutant[] = [
       },
     ],
   },
+  {
+    id: 'present-ids',
+    title: 'a GraphQL listing of the past has the ids of the present',
+    breaks: ['fields'],
+    edits: [
+      {
+        file: 'apps/gateway/src/graphql/resolvers/query-resolver.ts',
+        find: '(readsPast(args) || Boolean(args.after))',
+        replace: 'Boolean(args.after)',
+      },
+    ],
+  },
 ];

@@ -2,9 +2,13 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { OperationName, ReplyOf, RequestOf } from '@kvstore/client';
-import { buildSchema, OperationTypeNode } from 'graphql';
+import type { Dice } from '@kvstore/testing';
+import { buildSchema, type GraphQLSchema, OperationTypeNode } from 'graphql';
 import { lt } from 'semver';
+import { fixturePath, NEWEST_RELEASE, NEWEST_VERSION } from '../../../releases/fixtures.ts';
 import { root } from '../../../support/member.ts';
+import type { Scene } from '../callers/caller.ts';
+import { takeDrawnFields, withDrawnFields } from './drawn-fields.ts';
 import { GRAPHQL_FIELDS, type GraphqlField, WATCH_FIELD } from './graphql-fields.ts';
 import { errorOf, type Http, type HttpRequest } from './http.ts';
 import { RestWire } from './rest-wire.ts';
@@ -17,7 +21,10 @@ import {
   type Wire,
 } from './wire.ts';
 
-const schema = buildSchema(readFileSync(join(root, 'schema.graphql'), 'utf8'));
+const SCHEMA = buildSchema(readFileSync(join(root, 'schema.graphql'), 'utf8'));
+const RELEASED_SCHEMA = buildSchema(
+  readFileSync(fixturePath(NEWEST_RELEASE, 'schema.graphql'), 'utf8'),
+);
 const ARGUMENT_NAMES: Readonly<Record<string, string>> = {
   limit: 'first',
   cursor: 'after',
@@ -31,37 +38,57 @@ const NO_ARGUMENTS = ['count_only', 'keys_only', 'with_total', 'progress_ms'];
 
 export class GraphqlWire implements Wire {
   readonly #http: Http;
-  readonly #version: string;
+  readonly #scene: Scene;
+  readonly #dice: Dice;
 
-  constructor(http: Http, version: string) {
+  constructor(http: Http, scene: Scene, dice: Dice) {
     this.#http = http;
-    this.#version = version;
+    this.#scene = scene;
+    this.#dice = dice;
   }
 
   async call<Name extends OperationName>(name: Name, request: RequestOf<Name>, timeoutMs: number) {
     const field = GRAPHQL_FIELDS[name];
     const needsRemoveTtl = (request as Fields)['ttl_seconds'] === 0;
-    if (field === undefined || (needsRemoveTtl && lt(this.#version, '0.8.0')))
+    if (field === undefined || (needsRemoveTtl && lt(this.#scene.version, '0.8.0')))
       return new RestWire(this.#http).call(name, request, timeoutMs);
-    const { text } = await this.#http.send(requestOf(field, request as Fields), timeoutMs);
-    return replyOf(field, JSON.parse(text) as Fields) as ReplyOf<Name>;
+    const { text } = await this.#http.send(this.#requestOf(field, request as Fields), timeoutMs);
+    return this.#replyOf(field, request as Fields, JSON.parse(text) as Fields) as ReplyOf<Name>;
   }
 
   async *watch(request: WatchRequest, signal: AbortSignal) {
-    for await (const { data } of this.#http.events(
-      requestOf(WATCH_FIELD, { ...request }),
-      signal,
-    )) {
-      yield replyOf(WATCH_FIELD, data) as WatchReply;
+    const events = this.#http.events(this.#requestOf(WATCH_FIELD, { ...request }), signal);
+    for await (const { data } of events) {
+      yield this.#replyOf(WATCH_FIELD, { ...request }, data) as WatchReply;
     }
   }
 
   close(): void {
     // Idle connections do not keep the process alive.
   }
+
+  #requestOf(field: GraphqlField, request: Fields): HttpRequest {
+    const schema = this.#scene.version === NEWEST_VERSION ? RELEASED_SCHEMA : SCHEMA;
+    const { query: fixed, variables } = documentOf(schema, field, request);
+    const query = withDrawnFields(schema, fixed, request, this.#dice);
+    const headers = { 'content-type': 'application/json' };
+    return {
+      method: 'POST',
+      path: '/graphql',
+      headers,
+      body: JSON.stringify({ query, variables }),
+    };
+  }
+
+  #replyOf(field: GraphqlField, request: Fields, result: Fields): unknown {
+    if ('errors' in result) throw errorOf(result);
+    for (const reason of takeDrawnFields(result['data'], request))
+      this.#scene.history.violations.push({ rule: 'fields', reason, calls: [] });
+    return replyOf(field, result['data'] as Fields);
+  }
 }
 
-function requestOf({ name, selection }: GraphqlField, request: Fields): HttpRequest {
+function documentOf(schema: GraphQLSchema, { name, selection }: GraphqlField, request: Fields) {
   const fieldOf = (kind: OperationTypeNode) => schema.getRootType(kind)?.getFields()[name];
   const kind = Object.values(OperationTypeNode).find(fieldOf)!;
   const fields = Object.entries(request).filter(([member]) => !NO_ARGUMENTS.includes(member));
@@ -77,9 +104,7 @@ function requestOf({ name, selection }: GraphqlField, request: Fields): HttpRequ
   const declared = list(given.map((each) => `$${each}: ${typeOf(each)}`));
   const passed = list(given.map((each) => `${each}: $${each}`));
   const selected = typeof selection === 'string' ? selection : selection(request);
-  const query = `${kind} ${declared} { ${name}${passed} { ${selected} } }`;
-  const headers = { 'content-type': 'application/json' };
-  return { method: 'POST', path: '/graphql', headers, body: JSON.stringify({ query, variables }) };
+  return { query: `${kind} ${declared} { ${name}${passed} { ${selected} } }`, variables };
 }
 
 function toArgument(name: string, value: unknown): [string, unknown] {
@@ -95,9 +120,8 @@ function toArgument(name: string, value: unknown): [string, unknown] {
   return [ARGUMENT_NAMES[name] ?? camelCase, value];
 }
 
-function replyOf({ name, reply }: GraphqlField, result: Fields): unknown {
-  if ('errors' in result) throw errorOf(result);
-  const value = (result['data'] as Fields)[name];
+function replyOf({ name, reply }: GraphqlField, data: Fields): unknown {
+  const value = data[name];
   return mapMembers(reply ? reply(value as never) : value, (member, each) => [
     member.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`),
     member === 'type' || member === 'removed' ? String(each).toLowerCase() : each,
