@@ -1,6 +1,6 @@
 /** The cluster of docs/reference/several-machines.md, from its configuration to the loss of most machines. */
 import { execFile } from 'node:child_process';
-import { readFileSync, renameSync } from 'node:fs';
+import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { eventually } from '@kvstore/testing';
@@ -22,13 +22,13 @@ beforeEach(async () => {
   machines = await Machines.in(directory.path);
 });
 afterEach(async () => {
-  await machines.kill();
+  await machines.kill(...ADDRESSES);
   directory.remove();
 });
 
-async function startAll(layout?: 'nodes'): Promise<void> {
+async function startAll(layout?: 'nodes') {
   await Promise.all(ADDRESSES.map((address) => machines.startNats(address)));
-  for (const address of ADDRESSES) machines.startServices(address, layout);
+  return ADDRESSES.flatMap((address) => machines.startServices(address, layout));
 }
 
 const url = (address: string, path: string): string =>
@@ -74,7 +74,7 @@ onLinux('three machines serve, and go on when one of them is gone', async () => 
   expect(await readAt(third)).toBe('still here');
 
   // All machines but the third are lost permanently.
-  await machines.kill();
+  await machines.kill(...ADDRESSES);
   const former = join(directory.path, 'former-machines');
   renameSync(machines.path(), former);
   machines.kvstore('configure', ...machines.portFlags, `node-3=${third}`);
@@ -89,7 +89,7 @@ onLinux('three machines serve, and go on when one of them is gone', async () => 
   expect(await readAt(third)).toBe('still here');
 
   machines.kvstore('configure', `node-4=${second}`);
-  await machines.stop(third, 'nats');
+  await machines.stopNats(third);
   await machines.startNats(third);
   await machines.startNats(second);
   machines.startServices(second);
@@ -110,13 +110,13 @@ onLinux(
 
     expect(machines.kvstore('configure', '--layout', 'nodes')).toContain('kvstore@node');
     await machines.stopAll();
-    await startAll('nodes');
+    const nodes = await startAll('nodes');
     await untilReady(ADDRESSES);
     expect(await readAt(third)).toBe('hello');
-    const logs = (): readonly string[] =>
-      ADDRESSES.map((address) => readFileSync(machines.path(address, 'node.log'), 'utf8'));
     await eventually('a leader has links to both others', () =>
-      logs().some((log) => new Set(log.match(/link to node-\d at 127\S+ is open/g)).size === 2),
+      nodes.some(
+        ({ output }) => new Set(output.match(/link to node-\d at 127\S+ is open/g)).size === 2,
+      ),
     );
     await machines.kill(first);
     await eventually('a write on what is left', async () => {

@@ -27,7 +27,6 @@ if (process.argv[2] === undefined) throw new Error('usage: CHECKOUT');
 const checkout = resolve(process.argv[2]);
 const release = String(execFileSync('git', ['-C', checkout, 'rev-parse', 'HEAD'])).slice(0, 8);
 const build = join(checkout, 'dist/package');
-const program = [process.execPath, join(build, 'dist/standalone/main.js')] as const;
 const supervisor = join(build, 'dist/supervisor/main.js');
 const client = loadClient(join(checkout, 'dist'));
 const { FEATURE_LEVEL: level } = (await import(
@@ -40,16 +39,16 @@ function write(name: string | undefined, record: (folder: string) => Promise<obj
 
 mkdirSync(fixturePath(release, ''), { recursive: true });
 try {
-  await write('job', (folder) => recordJobStore(program, client, folder));
-  await write('interrupted', (folder) => recordInterruptedStore(program, folder));
+  await write('job', (folder) => recordJobStore(build, client, folder));
+  await write('interrupted', (folder) => recordInterruptedStore(build, folder));
   await write('restored', async (folder) => {
-    const answers = await recordRestoredStore(join(build, 'dist'), folder);
+    const answers = await recordRestoredStore(build, folder);
     return { timeMs: Date.now(), answers };
   });
-  await write('schema', (folder) => recordSchemaStore(program, folder));
-  await write('sink', (folder) => recordSinkStore(program, folder));
-  await write('poisoned', (folder) => recordPoisonedStore(program, folder));
-  await write('backed-up-node', (folder) => recordBackedUpNode(program, folder));
+  await write('schema', (folder) => recordSchemaStore(build, folder));
+  await write('sink', (folder) => recordSinkStore(build, folder));
+  await write('poisoned', (folder) => recordPoisonedStore(build, folder));
+  await write('backed-up-node', (folder) => recordBackedUpNode(build, folder));
   await write('backed-up-member', (folder) => recordBackedUpMember(supervisor, folder));
   await write('joined', (folder) => recordJoinedNodes(build, folder));
   const cluster = { supervisor, level, client };
@@ -60,7 +59,7 @@ try {
   await Promise.all([
     write(undefined, (folder) => recordStore(checkout, folder, 'plain')),
     write('encrypted', (folder) => recordStore(checkout, folder, 'encrypted')),
-    write('promoted', (dataDir) => recordPromotedStore({ dataDir, program })),
+    write('promoted', (dataDir) => recordPromotedStore({ dataDir, build })),
   ]);
 } finally {
   await killLeftovers();

@@ -26,6 +26,8 @@ export interface MemberOptions {
   /** A program, with its arguments, that replaces itself by the member. */
   readonly launcher?: readonly string[];
   readonly cgroup?: MemoryCgroup | undefined;
+  /** The host address that it listens on. Default: 127.0.0.1. */
+  readonly address?: string;
   /** Ports that outlast a restart. Take them from `freePort`. */
   readonly ports?: { readonly http?: number; readonly grpc?: number; readonly metrics?: number };
   readonly env?: Readonly<Record<string, string>>;
@@ -148,7 +150,7 @@ export class Member {
 
   #spawn(): Program {
     const { dataDir, app = 'standalone', build = root, ports, env, args = [] } = this.#options;
-    const { program: command, cgroup, launcher = [] } = this.#options;
+    const { program: command, cgroup, launcher = [], address } = this.#options;
     const main = command ?? [process.execPath, join(build, `dist/${app}/main.js`)];
     mkdirSync(dataDir, { recursive: true });
     const program = new Program([...(cgroup?.launcher ?? []), ...launcher, ...main, ...args], {
@@ -158,6 +160,7 @@ export class Member {
         ...OFFLINE_AWS,
         ...threadVariables(),
         KVSTORE_DATA_DIR: join(dataDir, 'data'),
+        KVSTORE_HOST: address,
         KVSTORE_HTTP_PORT: String(ports?.http ?? 0),
         KVSTORE_GRPC_PORT: String(ports?.grpc ?? 0),
         KVSTORE_METRICS_PORT: String(ports?.metrics ?? 0),

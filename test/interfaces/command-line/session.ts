@@ -22,8 +22,7 @@ export function sessionForTests(port: number) {
   let node: Member;
 
   const startNode = async (): Promise<void> => {
-    const env = { KVSTORE_HTTP_PORT: String(port) };
-    node = await Member.start({ dataDir: directory.path, env });
+    node = await Member.start({ dataDir: directory.path, ports: { http: port } });
   };
   const killNode = (): Promise<void> => node.kill();
   beforeAll(startNode);

@@ -11,12 +11,12 @@ export const ONE_MEMBER = ['--layout', 'nodes', '--nodes', '1', '--nats', '1'];
 
 /** Makes `node` and `backups` in the folder. */
 export async function recordBackedUpNode(
-  program: readonly [string, ...string[]],
+  build: string,
   folder: string,
 ): Promise<{ readonly timeMs: number }> {
   mkdirSync(join(folder, 'backups'));
   const env = storeSettings(folder, 'plain');
-  const node = await Member.start({ dataDir: join(folder, 'node'), program, env });
+  const node = await Member.start({ dataDir: join(folder, 'node'), build, env });
   await backUp(node.rest);
   await node.stop();
   return { timeMs: Date.now() };

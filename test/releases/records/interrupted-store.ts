@@ -43,7 +43,7 @@ export async function readFolder(
 
 /** Returns when the node stopped. */
 export async function recordInterruptedStore(
-  program: readonly [string, ...string[]],
+  build: string,
   dataDir: string,
 ): Promise<{ readonly timeMs: number }> {
   const setQuota = ({ rest }: Member, prefix: string, timeout = '10s') =>
@@ -52,12 +52,12 @@ export async function recordInterruptedStore(
       bytes: 2_000_000,
     });
 
-  let node = await Member.start({ dataDir, program });
+  let node = await Member.start({ dataDir, build });
   await setQuota(node, 'files/');
   await senderTo(node.rest)('PUT', 'keys/files/ann/large', { body: LARGE_VALUE, login: null });
   await killDuringUpload(node);
 
-  node = await Member.start({ dataDir, program });
+  node = await Member.start({ dataDir, build });
   const send = anonymousSenderTo(node.rest);
   await setQuota(node, 'orgs/');
   for (let first = 0; first < FOLDERS; first += BATCH_KEYS) {

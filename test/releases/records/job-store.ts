@@ -20,11 +20,11 @@ const WORK = { backoff: `${DELAY_MS}ms`, ttl: LOCK_TTL, onError: () => undefined
 
 /** Returns when the node was killed. */
 export async function recordJobStore(
-  program: readonly [string, ...string[]],
+  build: string,
   library: ClientLibrary,
   dataDir: string,
 ): Promise<{ readonly timeMs: number }> {
-  const node = await Member.start({ dataDir, program });
+  const node = await Member.start({ dataDir, build });
   const kv = new library.KvClient(node.rest, { timeout: '10s' });
   const queue = kv.queue<string>(QUEUE);
   await addFinishedAttempts(kv, queue);

@@ -17,11 +17,8 @@ export interface PoisonedStore {
   readonly isRefused?: boolean;
 }
 
-export async function recordPoisonedStore(
-  program: readonly [string, ...string[]],
-  dataDir: string,
-): Promise<PoisonedStore> {
-  const node = await Member.start({ dataDir, program });
+export async function recordPoisonedStore(build: string, dataDir: string): Promise<PoisonedStore> {
+  const node = await Member.start({ dataDir, build });
   for (let n = 0; n < INDEXES; n++) {
     const json = { prefix: 'p/', fields: ['each:/tags'] };
     await senderTo(node.rest)('PUT', `admin/indexes/tags-${n}`, { json, login: null });

@@ -17,7 +17,7 @@ export const PROMOTED = 'promoted';
 const INDEXED_KEYS = 10_000;
 const BATCH_KEYS = 500;
 
-type Options = Pick<MemberOptions, 'dataDir' | 'program'>;
+type Options = Pick<MemberOptions, 'dataDir' | 'build'>;
 
 /** Leaves the store in the folder `PROMOTED`, and returns what the release answers there. */
 export async function recordPromotedStore(options: Options): Promise<Answers> {

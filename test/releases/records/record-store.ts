@@ -68,11 +68,10 @@ export async function recordStore(
   if (kind === 'encrypted') {
     writeFileSync(join(dataDir, 'master.key'), randomBytes(32).toString('hex'), { mode: 0o600 });
   }
-  const programs = join(checkout, 'dist/package/dist');
-  const program = [process.execPath, join(programs, 'standalone/main.js')] as const;
+  const build = join(checkout, 'dist/package');
   const env = { ...storeSettings(dataDir, kind), ...NO_AUDIT, KVSTORE_ETCD_PORT: '0' };
 
-  let node = await Member.start({ dataDir, program, env: { ...env, ...AUDIT } });
+  let node = await Member.start({ dataDir, build, env: { ...env, ...AUDIT } });
   await advanceRevision(node.etcd);
   const lease = await writeEveryRecord(node.rest, LARGE_BYTES);
   await writeEveryDefinition(node.rest);
@@ -86,10 +85,10 @@ export async function recordStore(
   await readEveryRecord(node.rest, lease);
   await node.stop();
 
-  await writeActiveNamespace({ dataDir, program, primaryEnv: env });
-  const regions = await pairWithStandby({ dataDir, program, primaryEnv: env });
+  await writeActiveNamespace({ dataDir, build, primaryEnv: env });
+  const regions = await pairWithStandby({ dataDir, build, primaryEnv: env });
 
-  node = await Member.start({ dataDir, program, env });
+  node = await Member.start({ dataDir, build, env });
   await compactHistory(node.rest);
   await backUp(node.rest);
   await senderTo(node.rest)('PUT', 'keys/tail', { body: 'after the backup' });
@@ -113,7 +112,7 @@ export async function recordStore(
   const authors = await readAuthors(node.rest);
   const login = ['--user', ADMIN.username, '--password-file', join(dataDir, 'password')];
   const words = [
-    join(programs, 'cli/main.js'),
+    join(build, 'dist/cli/main.js'),
     'export',
     '-n',
     'default',

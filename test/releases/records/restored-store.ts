@@ -11,26 +11,25 @@ import { type Answer, answerOf, type Answers, call, senderTo } from './every-rec
 
 const KEYS = ['from-files', 'in-segments', 'in-log'];
 
-/** `programs` is the folder `dist` of the release's package. Returns what the release answers in `dataDir`. */
-export async function recordRestoredStore(programs: string, dataDir: string): Promise<Answers> {
-  const program = [process.execPath, join(programs, 'standalone/main.js')] as const;
+/** `build` is the folder of the release's package. Returns what the release answers in `dataDir`. */
+export async function recordRestoredStore(build: string, dataDir: string): Promise<Answers> {
   const scratch = join(dataDir, 'scratch');
   const env = { KVSTORE_BACKUP_FOLDER: join(scratch, 'backups') };
   mkdirSync(env.KVSTORE_BACKUP_FOLDER, { recursive: true });
 
-  let node = await Member.start({ dataDir: scratch, program, env });
+  let node = await Member.start({ dataDir: scratch, build, env });
   for (const body of ['first', 'second', 'third']) {
     for (const key of KEYS) await senderTo(node.rest)('PUT', `keys/${key}`, { body, login: null });
   }
   await backUp(node.rest);
   await node.stop();
 
-  const words = [join(programs, 'cli/main.js'), 'restore', '--data-dir', join(dataDir, 'data')];
+  const words = [join(build, 'dist/cli/main.js'), 'restore', '--data-dir', join(dataDir, 'data')];
   execFileSync(process.execPath, words, { env, stdio: 'pipe' });
   // With the backups of two stores in the folder, each restore would have to name one.
   rmSync(env.KVSTORE_BACKUP_FOLDER, { recursive: true });
   mkdirSync(env.KVSTORE_BACKUP_FOLDER);
-  node = await Member.start({ dataDir, program, env });
+  node = await Member.start({ dataDir, build, env });
   await backUp(node.rest);
   const { backups: [newest] = [] } = await backups(node.rest);
   // A restore writes only the keys that differ.
@@ -41,7 +40,7 @@ export async function recordRestoredStore(programs: string, dataDir: string): Pr
   await rollBack('in-segments');
   await node.stop();
 
-  node = await Member.start({ dataDir, program, env });
+  node = await Member.start({ dataDir, build, env });
   await rollBack('in-log');
   const answers = await readRestoredStore(node.rest);
   await node.kill();

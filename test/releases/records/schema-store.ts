@@ -10,11 +10,8 @@ export interface SchemaStore {
   readonly hasInexact: boolean;
 }
 
-export async function recordSchemaStore(
-  program: readonly [string, ...string[]],
-  dataDir: string,
-): Promise<SchemaStore> {
-  const node = await Member.start({ dataDir, program });
+export async function recordSchemaStore(build: string, dataDir: string): Promise<SchemaStore> {
+  const node = await Member.start({ dataDir, build });
   const put = (path: string, json: unknown) =>
     senderTo(node.rest)('PUT', path, { json, login: null });
   const schema = {

@@ -39,14 +39,11 @@ export async function writeChanges(rest: string): Promise<void> {
   }
 }
 
-export async function recordSinkStore(
-  program: readonly [string, ...string[]],
-  dataDir: string,
-): Promise<SinkStore> {
+export async function recordSinkStore(build: string, dataDir: string): Promise<SinkStore> {
   const hookFolder = temporaryDirectory();
   const { hook, stream, env } = await startReceivers(dataDir, hookFolder.path);
   try {
-    const node = await Member.start({ dataDir, program, env });
+    const node = await Member.start({ dataDir, build, env });
     for (const name of ['hook', 'stream']) {
       const json = { destination: name };
       await senderTo(node.rest)('PUT', `admin/sinks/${name}`, { json, login: null });

@@ -3,12 +3,11 @@
  * Each machine is a folder with a loopback address of its own. Linux answers on all of 127.0.0.0/8.
  */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually, needsNatsServer } from '@kvstore/testing';
-import { planPorts } from '../../../apps/supervisor/src/cluster/port-plan.ts';
+import { freePort, needsNatsServer } from '@kvstore/testing';
 import { CLI_MAIN } from '../command-line.ts';
-import { root } from '../member.ts';
+import { Member, root } from '../member.ts';
 import { Program } from '../program.ts';
 
 const PROGRAM = '/opt/kvstore/node_modules/.bin/kvstore';
@@ -17,7 +16,6 @@ const PLACE = '/etc/kvstore/';
 const SERVICES = { services: ['consensus', 'storage', 'gateway'], nodes: ['node'] } as const;
 
 type Layout = keyof typeof SERVICES;
-type App = 'nats' | (typeof SERVICES)[Layout][number];
 
 interface Ports {
   readonly nats: number;
@@ -28,7 +26,8 @@ interface Ports {
 export class Machines {
   readonly #folder: string;
   readonly #ports: Ports;
-  readonly #running = new Map<string, Program>();
+  readonly #services = new Map<string, readonly Member[]>();
+  readonly #natsServers = new Map<string, Program>();
 
   private constructor(folder: string, ports: Ports) {
     this.#folder = folder;
@@ -36,10 +35,7 @@ export class Machines {
   }
 
   static async in(folder: string): Promise<Machines> {
-    const free = { httpPort: 0, grpcPort: 0, metricsPort: 0, natsPort: 0, host: '127.0.0.1' };
-    const { gateways, nats } = await planPorts({ ...free, gateways: [1], nodes: 1, nats: 2 });
-    const [gateway, server] = [gateways[0]!, nats[0]!];
-    const ports = { nats: server.client, route: server.route as number, http: gateway.http };
+    const ports = { nats: await freePort(), route: await freePort(), http: await freePort() };
     return new Machines(folder, ports);
   }
 
@@ -72,62 +68,46 @@ export class Machines {
     const config = this.path(address, 'nats.conf');
     // Rewrite the paths, because the files are in a different folder in this test.
     writeFileSync(config, readFileSync(config, 'utf8').replaceAll(PLACE, `${this.path(address)}/`));
-    const log = this.path(address, 'nats.log');
-    const starts = (): number => readFileSync(log, 'utf8').split('is ready').length;
-    writeFileSync(log, '', { flag: 'a' });
-    const before = starts();
-    this.#start(address, 'nats');
-    await eventually('the nats-server listens', () => starts() > before);
+    const [program, ...words] = commandOf('kvstore-nats.service', '');
+    expect(program).toBe('nats-server');
+    const cwd = this.path(address, 'data');
+    mkdirSync(cwd, { recursive: true });
+    const server = new Program([needsNatsServer(), ...words], { cwd, env: {} });
+    this.#natsServers.set(address, server);
+    await server.untilPrinted('is ready');
   }
 
-  startServices(address: string, layout: Layout = 'services'): void {
-    for (const app of SERVICES[layout]) this.#start(address, app);
+  async stopNats(address: string): Promise<void> {
+    await this.#natsServers.get(address)!.stop();
   }
 
-  async stop(address: string, app: App, signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
-    await this.#running.get(`${address} ${app}`)!.stop(signal);
+  startServices(address: string, layout: Layout = 'services'): readonly Member[] {
+    const services = SERVICES[layout].map((app) => {
+      const [program, ...args] = commandOf('kvstore@.service', app);
+      expect(program).toBe(PROGRAM);
+      return Member.launch({
+        dataDir: this.path(address),
+        program: [process.execPath, CLI_MAIN, ...args],
+        address,
+        ports: { http: this.#ports.http },
+        // Any free link port will do, because the other nodes ask for it.
+        env: app === 'node' ? { KVSTORE_LINK_PORT: '0' } : {},
+      });
+    });
+    this.#services.set(address, services);
+    return services;
   }
 
   /** Stops all services, like `systemctl stop` on every machine. */
   async stopAll(): Promise<void> {
-    const all = [...this.#running.keys()].map((name) => name.split(' ') as [string, App]);
-    const isNats = ([, app]: readonly [string, App]): boolean => app === 'nats';
-    await Promise.all(all.filter((each) => !isNats(each)).map((each) => this.stop(...each)));
-    await Promise.all(all.filter(isNats).map((each) => this.stop(...each)));
+    await Promise.all([...this.#services.values()].flat().map((service) => service.stop()));
+    await Promise.all(this.#natsServers.values().map((server) => server.stop()));
   }
 
-  /** Kills the processes of one machine, or of all machines if `address` is omitted. */
-  async kill(address?: string): Promise<void> {
-    const names = [...this.#running.keys()].map((name) => name.split(' ') as [string, App]);
-    const chosen = names.filter(([of]) => address === undefined || of === address);
-    await Promise.all(chosen.map(([of, app]) => this.stop(of, app, 'SIGKILL')));
-  }
-
-  #start(address: string, app: App): void {
-    const machine = this.path(address);
-    const data = join(machine, 'data');
-    mkdirSync(data, { recursive: true });
-    const log = openSync(join(machine, `${app}.log`), 'a');
-    const isNats = app === 'nats';
-    const [program, ...words] = isNats
-      ? commandOf('kvstore-nats.service', '')
-      : commandOf('kvstore@.service', app);
-    expect(program).toBe(isNats ? 'nats-server' : PROGRAM);
-    const own = isNats ? [needsNatsServer()] : [process.execPath, CLI_MAIN];
-    const child = new Program([...own, ...words], {
-      cwd: isNats ? data : machine,
-      env: {
-        KVSTORE_DATA_DIR: data,
-        KVSTORE_HOST: address,
-        KVSTORE_HTTP_PORT: String(this.#ports.http),
-        KVSTORE_GRPC_PORT: '0',
-        KVSTORE_METRICS_PORT: '0',
-        // Any free link port will do, because the other nodes ask for it.
-        ...(app === 'node' && { KVSTORE_LINK_PORT: '0' }),
-      },
-      stdio: ['ignore', log, log],
-    });
-    this.#running.set(`${address} ${app}`, child);
+  async kill(...addresses: readonly string[]): Promise<void> {
+    const services = addresses.flatMap((address) => this.#services.get(address) ?? []);
+    const servers = addresses.flatMap((address) => this.#natsServers.get(address) ?? []);
+    await Promise.all([...services, ...servers].map((each) => each.kill()));
   }
 }
 

@@ -18,11 +18,8 @@ export async function startStandalone(
   const { path: folder, remove } = temporaryDirectory();
   await using cleanup = new AsyncDisposableStack();
   cleanup.defer(remove);
-  const env = {
-    KVSTORE_HTTP_PORT: String(await freePort()),
-    KVSTORE_GRPC_PORT: String(await freePort()),
-    ...(needsClocks(circumstances) && preloaded(folder, 'clock')),
-  };
+  const ports = { http: await freePort(), grpc: await freePort() };
+  const env = { ...(needsClocks(circumstances) && preloaded(folder, 'clock')) };
   const logins = await configure(circumstances, {
     folder,
     dataDir: folder,
@@ -33,8 +30,7 @@ export async function startStandalone(
   const started: Member[] = [];
   const node = () => started.at(-1)!;
   const start = async () => {
-    const program = [process.execPath, join(build, 'dist/standalone/main.js')] as const;
-    started.push(await Member.start({ dataDir: folder, env, program }));
+    started.push(await Member.start({ dataDir: folder, build, ports, env }));
   };
   const faults = {
     kill: () => node().kill().then(start),
