@@ -34,7 +34,7 @@ export interface AtRestOptions extends Pick<PairsOptions, 'seconds' | 'rounds' |
 interface Store extends System {
   /** Where it serves etcd's JSON API. */
   readonly etcdUrl: string;
-  stop(): Promise<void>;
+  stop(): Promise<unknown>;
 }
 
 export async function measureAtRest(options: AtRestOptions): Promise<AtRestFigures> {

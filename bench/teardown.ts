@@ -8,7 +8,7 @@ import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crash } from '@kvstore/std';
 
-type Step = () => Promise<void> | void;
+type Step = () => unknown;
 
 export class Teardown {
   readonly #steps: Step[] = [];

@@ -83,7 +83,7 @@ export async function startBullMq(teardown: Teardown): Promise<QueueSystem> {
   const args = Object.entries(settings).flatMap(([name, value]) => [`--${name}`, String(value)]);
   const command = process.env['REDIS_BIN'] ?? 'redis-server';
   const redis = new Child({ name: 'redis', command, args }, teardown);
-  const redisVersion = await redis.until(
+  const redisVersion = await redis.poll(
     'ready',
     () => /version=([\d.]+).*Ready to accept/s.exec(redis.output)?.[1],
   );

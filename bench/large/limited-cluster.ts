@@ -51,10 +51,13 @@ export class LimitedCluster {
   async leader(): Promise<LimitedNode> {
     const nodes = [...this.nodes];
     const asked = nodes[0] as LimitedNode;
-    return asked.until('led', async () => {
+    let found: LimitedNode | undefined;
+    await asked.until('led', async () => {
       const { leader } = await membersOf(asked);
-      return nodes.find(({ name }) => name === leader);
+      found = nodes.find(({ name }) => name === leader);
+      return found !== undefined;
     });
+    return found as LimitedNode;
   }
 
   otherThan(node: LimitedNode): LimitedNode {

@@ -3,17 +3,20 @@ import { readdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { eventually } from '@kvstore/testing';
 import { MemoryCgroup } from '../../test/support/host/memory-cgroup.ts';
+import { Member, type MemberOptions } from '../../test/support/member.ts';
 import { evictFiles, syncFiles } from './page-cache.ts';
 import { diskTraffic } from '../measure/disk-use.ts';
 import { metricsOf } from '../measure/metrics.ts';
 import { cpuMicros, memory } from '../measure/process-usage.ts';
 import { UsageError } from '../options.ts';
-import { answers, Child } from '../systems/child.ts';
+import { answers } from '../systems/child.ts';
 import type { Endpoints } from '../systems/system.ts';
 import type { Teardown } from '../teardown.ts';
 
 const WAIT_MS_MAX = 30 * 60_000;
+const PAUSE_MS_MAX = 200;
 /** These settings make a fill cheaper. The files stay alike, because the values do not compress. */
 const FILL_VARIABLES = {
   KVSTORE_COMPRESSION: 'none',
@@ -34,18 +37,16 @@ export class LimitedNode {
   readonly name: string;
   readonly http: string;
   readonly #options: NodeOptions;
-  readonly #teardown: Teardown;
   readonly #group: MemoryCgroup;
-  #started: Child | undefined;
+  #member: Member | undefined;
 
   constructor(options: NodeOptions, teardown: Teardown) {
     const group = MemoryCgroup.create(options.memoryBytes);
     if (group === undefined) throw new UsageError('This needs Linux, root and a memory cgroup.');
-    teardown.add(() => group.remove());
+    teardown.add(() => this.kill().then(() => group.remove()));
     this.name = options.name;
     this.http = `http://127.0.0.1:${options.ports.http}`;
     this.#options = options;
-    this.#teardown = teardown;
     this.#group = group;
   }
 
@@ -53,21 +54,21 @@ export class LimitedNode {
     return Promise.resolve({ http: this.http, grpc: `127.0.0.1:${this.#options.ports.grpc}` });
   }
 
-  kill(): Promise<void> {
-    return this.#child.stop('SIGKILL');
+  async kill(): Promise<void> {
+    await this.#member?.kill();
   }
 
   get storageDirectory(): string {
-    return join(this.#options.directory, this.name, 'storage/g0');
+    return join(this.#options.directory, 'data', this.name, 'storage/g0');
   }
 
   start(): void {
-    this.#spawn(this.#group.launcher, {});
+    this.#launch({ cgroup: this.#group });
   }
 
   /** Starts the node outside of its cgroup. */
   startForFill(): void {
-    this.#spawn(['env'], FILL_VARIABLES);
+    this.#launch({ env: FILL_VARIABLES });
   }
 
   /**
@@ -85,10 +86,13 @@ export class LimitedNode {
     await rm(this.#options.directory, { recursive: true, force: true });
   }
 
-  /** Polls until `find` has a result. Rejects when the process ends. */
-  until<T>(what: string, find: () => Promise<T | false | undefined>): Promise<T> {
-    const probe = () => find().then((found) => (found === false ? undefined : found));
-    return this.#child.until<T>(what, probe, { timeoutMs: WAIT_MS_MAX, everyMs: 200 });
+  /** Rejects when the process ends. */
+  until(what: string, condition: () => Promise<boolean | undefined>): Promise<void> {
+    const holds = async () => {
+      this.#runningMember();
+      return (await condition()) === true;
+    };
+    return eventually(`${this.name} is ${what}`, holds, WAIT_MS_MAX, PAUSE_MS_MAX);
   }
 
   /** A new cluster is ready before its feature level allows listings. */
@@ -127,7 +131,7 @@ export class LimitedNode {
    * running out of memory.
    */
   usage() {
-    const { pid } = this.#child.process;
+    const { pid } = this.#runningMember();
     const { readBytes, writtenBytes } = diskTraffic(pid);
     return {
       pid,
@@ -139,26 +143,14 @@ export class LimitedNode {
     };
   }
 
-  get #child(): Child {
-    if (this.#started === undefined) throw new Error(`${this.name} was not started.`);
-    return this.#started;
+  #runningMember(): Member {
+    if (this.#member?.isRunning) return this.#member;
+    throw new Error(this.#member?.deaths[0] ?? `${this.name} does not run.`);
   }
 
-  #spawn(
-    [command, ...launcher]: readonly [string, ...string[]],
-    extra: NodeOptions['variables'],
-  ): void {
-    const { name, checkout, directory, ports, variables } = this.#options;
-    const args = [...launcher, process.execPath, join(checkout, 'dist/cli/main.js'), 'node'];
-    const env = {
-      KVSTORE_NODE_ID: name,
-      KVSTORE_DATA_DIR: directory,
-      KVSTORE_HTTP_PORT: String(ports.http),
-      KVSTORE_GRPC_PORT: String(ports.grpc),
-      KVSTORE_METRICS_PORT: String(ports.metrics),
-      ...variables,
-      ...extra,
-    };
-    this.#started = new Child({ name, command, args, env }, this.#teardown);
+  #launch({ cgroup, env: extra }: Pick<MemberOptions, 'cgroup' | 'env'>): void {
+    const { name, checkout: build, directory: dataDir, ports, variables } = this.#options;
+    const env = { KVSTORE_NODE_ID: name, ...variables, ...extra };
+    this.#member = Member.launch({ dataDir, app: 'node', build, cgroup, ports, env });
   }
 }

@@ -50,7 +50,7 @@ export async function startNodes(
     const url = `http://${address}:${client}`;
     const child = host.start({ name, command: process.execPath, args, env });
     // A new cluster is ready before its feature level allows listings.
-    await child.until('serving', () => answers(`${url}/api/v1/keys?limit=1`), START);
+    await child.poll('serving', () => answers(`${url}/api/v1/keys?limit=1`), START);
     return url;
   });
   const urls = await Promise.all(started);
@@ -88,7 +88,7 @@ export async function startEtcdMembers(
     };
     const args = memberFlags(name, urls, cluster.join(','), directory);
     const child = host.start({ name, command: path, args });
-    await child.until('healthy', () => answers(`${url}/health`), START);
+    await child.poll('healthy', () => answers(`${url}/health`), START);
     return url;
   });
   const urls = await Promise.all(started);

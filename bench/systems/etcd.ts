@@ -60,7 +60,7 @@ export async function startEtcd(
     ),
   }));
   for (const { child, client } of members) {
-    await child.until('healthy', () => answers(`${url(client)}/health`));
+    await child.poll('healthy', () => answers(`${url(client)}/health`));
   }
   const shown = certificate && (await makeUser(url(members[0]?.client ?? 0)));
   return {
@@ -104,7 +104,7 @@ export async function startSingleEtcd(
   ]);
   const args = memberArgs(place, cluster, directory);
   const child = new Child({ name: place.name, command: path, args }, teardown);
-  await child.until('healthy', () => answers(`${plain(client)}/health`));
+  await child.poll('healthy', () => answers(`${plain(client)}/health`));
   return {
     name: 'etcd',
     title: `etcd3, etcd ${version}`,
@@ -117,7 +117,7 @@ export async function startSingleEtcd(
 /** Starts a single etcd member, for the loads and measurements that take a `System`. */
 export async function singleEtcdSystem(
   ...place: Parameters<typeof startSingleEtcd>
-): Promise<System & { stop(): Promise<void> }> {
+): Promise<System & { stop(): Promise<unknown> }> {
   const { title, address, process: member, stop } = await startSingleEtcd(...place);
   return {
     name: 'etcd',

@@ -57,7 +57,7 @@ export async function startNatsKv(
   const isSecured = certificate !== undefined;
   // Until the servers have elected their leaders, each step can fail.
   const findLeader = () => createBucket(bucket, servers, isSecured).catch(() => undefined);
-  const leader = await first?.until('leading a bucket', findLeader, { everyMs: 200 });
+  const leader = await first?.poll('leading a bucket', findLeader, { everyMs: 200 });
   return { title: `NATS KV ${version}`, address: `localhost:${leader?.port}` };
 }
 

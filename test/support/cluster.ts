@@ -216,7 +216,7 @@ export class Cluster {
     return others.map(({ http }) => http);
   }
 
-  async untilReady(timeoutMs = withThreadStarts(60_000)): Promise<void> {
+  async untilReady(timeoutMs = withThreadStarts(60_000), pauseMsMax?: number): Promise<void> {
     await eventually(
       () => `the cluster is ready:\n${this.output}`,
       async () => {
@@ -227,6 +227,7 @@ export class Cluster {
         return this.#isReady();
       },
       timeoutMs,
+      pauseMsMax,
     );
   }
 

@@ -272,6 +272,7 @@ export async function eventually(
   what: string | (() => string),
   condition: () => boolean | Promise<boolean>,
   timeoutMs = 60_000,
+  pauseMsMax = PAUSE_MS_MAX,
 ): Promise<void> {
   const beganMs = performance.now();
   while (!(await condition())) {
@@ -279,7 +280,7 @@ export async function eventually(
     if (waitedMs > timeoutMs) {
       throw new Error(`not within ${timeoutMs} ms: ${typeof what === 'string' ? what : what()}`);
     }
-    const pauseMs = Math.min(PAUSE_MS_MAX, Math.max(PAUSE_MS_MIN, waitedMs / 20));
+    const pauseMs = Math.min(pauseMsMax, Math.max(PAUSE_MS_MIN, waitedMs / 20));
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
 }

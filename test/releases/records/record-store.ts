@@ -111,15 +111,8 @@ export async function recordStore(
   const foldersAndOrder = await readFoldersAndOrder(node.rest);
   const authors = await readAuthors(node.rest);
   const login = ['--user', ADMIN.username, '--password-file', join(dataDir, 'password')];
-  const words = [
-    join(build, 'dist/cli/main.js'),
-    'export',
-    '-n',
-    'default',
-    '--endpoints',
-    node.rest,
-    ...login,
-  ];
+  const cli = join(build, 'dist/cli/main.js');
+  const words = [cli, 'export', '-n', 'default', '--endpoints', node.rest, ...login];
   writeFileSync(
     join(dataDir, 'export.jsonl'),
     execFileSync(process.execPath, words, { maxBuffer: 2 ** 30 }),
