@@ -167,9 +167,7 @@ export class Administrator {
       for (const change of page.changes ?? []) {
         const { type, key = '', mod_revision: revision = 0, author, message } = change;
         const entry = type === 'put' ? await this.#stored(change, revision) : undefined;
-        // Authors begin somewhere within an upgrade, so they are not checked there.
-        const attribution = !this.beginsReleased && { author, message };
-        changes.push({ revision, type: type as Change['type'], key, entry, ...attribution });
+        changes.push({ revision, type: type as Change['type'], key, entry, author, message });
       }
       if (!page.more) return changes;
       after = page.next ?? '';
