@@ -45,6 +45,8 @@ async function makeBackup(): Promise<void> {
   ).result();
   const node = start(FIRST);
   await kvstore(FIRST, 'init --timeout 1m').result();
+  // A backup before the write gives the restorable times a length, whenever the automatic one runs.
+  await untilPrints(FIRST, 'backup now', /\dZ-\d/);
   await kvstore(FIRST, 'put greeting hello --timeout 1m').result();
   await untilPrints(FIRST, 'backup now', /\dZ-\d/);
   await node.stop();

@@ -171,6 +171,8 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
       await page.shows('Reverted live/');
       expect(await kv.get('live/session')).toMatchObject({ value: 'old', expiresAt });
 
+      // The list is read again, and a click meanwhile would miss its row.
+      await page.shows(`Revision ${revision + 2}`);
       await choose(revision);
       await page.shows(`Revision ${revision}`);
       await page.click('Revert to before it');
