@@ -19,7 +19,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [check, test, e2e, ci]
+        part: [check, test, e2e, ci, ci-share]
     uses: ./.github/workflows/part.yml
     with:
       part: ${{ matrix.part }}

@@ -12,8 +12,8 @@ export const CI_SUITES = [
   'test/safety/full-store/full-store',
   'test/chaos/short',
   'test/chaos/model/model',
-  // Heavy requests, bursts and a grown store on a capped node.
-  'test/heavy/{factors,query-bursts,data-at-rest}',
+  // Heavy requests on a capped node.
+  'test/heavy/factors',
   // Members, backups and recovery.
   'test/cluster/members/{membership,second-store}',
   'test/backups/{backup-damage,recover,restore}',
@@ -23,21 +23,9 @@ export const CI_SUITES = [
   // The stored data of every release, and an upgrade from the newest one.
   'test/releases/stored-*',
   'test/releases/upgrades/upgrade-from-newest',
-  // Gateway threads, and a health signal with the installed package.
-  'test/threads/node',
-  'test/signals/lost-key-file',
-  // The package.
-  'test/resources/loaded-code',
+  // The package, and every protocol.
   'test/package/package',
-  // Protocols and clients.
   'test/interfaces/interfaces-of-nodes',
-  'test/clients/client-python',
-  'test/clients/api-tools',
-  'test/clients/runtimes/runtimes',
-  'test/etcd/etcd-differential',
-  // Sinks and regions, each while processes are killed.
-  'test/data/changes/sinks',
-  'test/regions/failover/failover-secured',
 ];
 
 /** Quick suites that CI leaves out, because a suite above proves the same property. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import { CI_SELECTIONS, COVERED_IN_CI } from './ci.ts';
 import { ALSO_UNITS, END_TO_END } from './end-to-end.ts';
-import { SHARES } from './shares.ts';
+import { CURRENT_SHARE, SHARES } from './shares.ts';
 import {
   endToEndSuites,
   groups,
@@ -40,7 +40,11 @@ test('every test file is run by npm test, by test:e2e or by verify alone', () =>
 });
 
 test('CI runs every quick suite once: as a sample, or whole', () => {
-  const inCi = [...unitSuites(true), ...endToEndSuites(true), ...longSuitesNamed('ci')];
+  const inCi = [
+    ...unitSuites(true),
+    ...endToEndSuites(true),
+    ...['ci', 'ci-share'].flatMap(longSuitesNamed),
+  ];
   const isQuick = (file: string) => !file.includes('.verify.') && !matches(file, COVERED_IN_CI);
   expect(inCi.filter(isQuick).sort()).toEqual(files.filter(isQuick));
 });
@@ -52,10 +56,10 @@ test('a quick suite that CI leaves out is also a long one, so that its group run
 });
 
 test('CI runs a suite in one layout, and covers both', () => {
-  const sources = longSuitesNamed('ci').map((file) => ({ file, source: read(file) }));
-  const inBoth = sources.filter(({ source }) => source.includes('EACH_LAYOUT'));
-  expect(inBoth.map(({ file }) => file)).toEqual([]);
-  const chosen = sources.flatMap(({ source }) => /inCi: '(\w+)'/.exec(source)?.[1] ?? []);
+  expect(long.filter((file) => read(file).includes('each(EACH_LAYOUT)'))).toEqual([]);
+  const chosen = longSuitesNamed('ci').flatMap(
+    (file) => /inCi: '(\w+)'/.exec(read(file))?.[1] ?? [],
+  );
   expect(new Set(chosen)).toEqual(new Set(['nodes', 'services']));
 });
 
@@ -84,13 +88,19 @@ test('every long suite is in a selection of CI, or in exactly one share', () => 
   expect(named.sort()).toEqual(long);
 });
 
+test('the current share is one of the ten', () => {
+  expect(SHARES).toHaveLength(10);
+  expect(SHARE_NAMES).toContain(`share-${CURRENT_SHARE}`);
+});
+
 test('the nightly workflow runs all groups', () => {
   const nightly: unknown = parse(read('.github/workflows/nightly.yml'));
   expect(nightly).toHaveProperty('jobs.verify.strategy.matrix.group', groups());
 });
 
 test('a file with long cases has a name by which the long run finds it', () => {
-  const sampling = /import \{[^}]*\b(longTest|amount|some)\b[^}]*\} from '@kvstore\/testing'/;
+  const sampling =
+    /import \{[^}]*\b(longTest|amount|some|someInCi)\b[^}]*\} from '@kvstore\/testing'/;
   expect(files.filter((file) => !long.includes(file) && sampling.test(read(file)))).toEqual([]);
 });
 

@@ -7,7 +7,7 @@ import { globSync } from 'node:fs';
 import { join, matchesGlob } from 'node:path';
 import { CI_SELECTIONS, COVERED_IN_CI } from './ci.ts';
 import { END_TO_END, ALSO_UNITS } from './end-to-end.ts';
-import { SHARES } from './shares.ts';
+import { CURRENT_SHARE, SHARES } from './shares.ts';
 
 export const ROOT = join(import.meta.dirname, '../..');
 const IS_CI = process.env['KV_CI'] === '1';
@@ -58,6 +58,7 @@ export const SHARE_NAMES = SHARES.map((_, n) => `share-${n + 1}`);
 
 /** `word` is a selection of CI, a share, the name of a group, or a part of a path. */
 export function longSuitesNamed(word: string): string[] {
+  if (word === 'ci-share') return longSuitesNamed(`share-${CURRENT_SHARE}`);
   const suites = longSuites();
   const selection = CI_SELECTIONS.get(word);
   if (selection !== undefined) return suites.filter((file) => matches(file, selection));
@@ -73,7 +74,7 @@ export function longSuitesNamed(word: string): string[] {
 function quickSuites(isCi: boolean): string[] {
   const quick = testFiles().filter((file) => !file.endsWith('.verify.test.ts'));
   if (!isCi) return quick;
-  const whole = longSuitesNamed('ci');
+  const whole = ['ci', 'ci-share'].flatMap(longSuitesNamed);
   return quick.filter((file) => !whole.includes(file) && !matches(file, COVERED_IN_CI));
 }
 

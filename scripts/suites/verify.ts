@@ -1,16 +1,19 @@
 /** `npm run verify`: builds, and runs the long suites that the arguments name. */
 import { spawnSync } from 'node:child_process';
 import { CI_SELECTIONS } from './ci.ts';
-import { groups, longSuites, longSuitesNamed, ROOT } from './suites.ts';
+import { groups, longSuites, longSuitesNamed, ROOT, SHARE_NAMES } from './suites.ts';
 
 const USAGE = `npm run verify -- [GROUP | PART OF A PATH]… [--list] [FLAGS OF JEST]
 
 Groups: ${groups().join(', ')}.
-\`ci\` and \`ci-compose\` are what CI runs, each suite in one layout.
-\`share-1\` to \`share-10\` divide the other suites.
+\`ci\` and \`ci-compose\` are what CI always runs.
+\`share-1\` to \`share-10\` divide the other suites, and CI adds one of them: \`ci-share\`.
+These names run each suite in one layout, and at its size for CI.
 Without a name, all long suites run, which takes hours.
 --list prints the suites, and runs nothing.
 `;
+
+const OF_CI = [...CI_SELECTIONS.keys(), 'ci-share', ...SHARE_NAMES];
 
 function verify(args: readonly string[]): number {
   if (args.includes('--help')) {
@@ -34,8 +37,7 @@ function verify(args: readonly string[]): number {
     process.stdout.write(`${files.join('\n')}\n`);
     return 0;
   }
-  if (names.length > 0 && names.every((name) => CI_SELECTIONS.has(name)))
-    process.env['KV_CI'] = '1';
+  if (names.length > 0 && names.every((name) => OF_CI.includes(name))) process.env['KV_CI'] = '1';
   process.env['KV_SUITES'] = 'long';
   return (
     npmRun('bundle') || npmRun('build') || npmRun('jest', '--runTestsByPath', ...files, ...flags)

@@ -6,7 +6,7 @@ import { KvClient } from '@kvstore/client';
 import { eventually, longTest, some } from '@kvstore/testing';
 import { isAlive } from '../../apps/supervisor/src/cli/cluster-command.test-support.ts';
 import { linesIn } from '../../libs/gateway/audit/src/audit.test-support.ts';
-import { Cluster, EACH_LAYOUT } from '../support/cluster.ts';
+import { Cluster, eachLayout } from '../support/cluster.ts';
 import { CLI_MAIN, kvstore } from '../support/command-line.ts';
 import { killLeftovers, Member, root } from '../support/member.ts';
 import { hasRsyslog, startRsyslog } from '../support/peers/rsyslog.ts';
@@ -149,7 +149,7 @@ longTest()('the file is intact after a kill and a stop, with a key of its own', 
   });
 });
 
-longTest().each(EACH_LAYOUT)(
+longTest().each(eachLayout({ inCi: 'services' }))(
   '%s: each gateway has its file and its anchor',
   async (layout) => {
     const logs = join(folder, 'logs');

@@ -3,7 +3,7 @@ import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
 import { eventually } from '@kvstore/testing';
-import { Cluster, EACH_LAYOUT } from '../support/cluster.ts';
+import { Cluster, eachLayout } from '../support/cluster.ts';
 import { kvstore } from '../support/command-line.ts';
 import { Member } from '../support/member.ts';
 import { hasSwift, startSwiftIn, SWIFT_ADMIN } from '../support/peers/swift-server.ts';
@@ -77,7 +77,7 @@ async function expectRestores(env: Record<string, string>, time: string): Promis
   await node.stop();
 }
 
-test.each(EACH_LAYOUT)(
+test.each(eachLayout({ inCi: 'services' }))(
   '%s: a copy catches up after an outage, and restores alone',
   async (layout) => {
     const env = {

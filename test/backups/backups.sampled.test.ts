@@ -2,7 +2,7 @@
 import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, longTest } from '@kvstore/testing';
-import { Cluster, EACH_LAYOUT } from '../support/cluster.ts';
+import { Cluster, eachLayout } from '../support/cluster.ts';
 import { backupCommand } from '../support/command-line.ts';
 import { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
@@ -93,27 +93,30 @@ longTest()('a missing destination is reported, and backups resume when it is bac
   expect(backup(node, 'now').status).toBe(0);
 });
 
-longTest().each(EACH_LAYOUT)('%s: a cluster runs a backup service', async (layout) => {
-  const cluster = await Cluster.start({
-    dataDir: join(directory.path, 'data'),
-    layout,
-    env: { KVSTORE_BACKUP_FOLDER: folder },
-  });
-  const [http] = cluster.http as readonly [string];
-  for (let i = 0; i < 50; i++) await put(http, `key-${i}`, `${i}`);
-  // A node starts the service once the cluster is ready, and the command waits for that.
-  const made = backup({ rest: http }, 'now', '--timeout', '120s');
-  expect(made).toMatchObject({ status: 0, rows: [{ revision: 50 }] });
-  expect(backup({ rest: http }, 'verify', made.rows[0]!.id)).toMatchObject({
-    status: 0,
-    stderr: '',
-  });
-  expect(readdirSync(folder).filter((name) => !name.startsWith('.'))).toHaveLength(1);
-  const others = layout === 'nodes' ? [] : ['nats-1', 'backup-1'];
-  expect(cluster.names('nats', 'backup')).toEqual(others);
-  cluster.expectAllRun();
-  cluster.expectNothingForbidden();
-});
+longTest().each(eachLayout({ inCi: 'services' }))(
+  '%s: a cluster runs a backup service',
+  async (layout) => {
+    const cluster = await Cluster.start({
+      dataDir: join(directory.path, 'data'),
+      layout,
+      env: { KVSTORE_BACKUP_FOLDER: folder },
+    });
+    const [http] = cluster.http as readonly [string];
+    for (let i = 0; i < 50; i++) await put(http, `key-${i}`, `${i}`);
+    // A node starts the service once the cluster is ready, and the command waits for that.
+    const made = backup({ rest: http }, 'now', '--timeout', '120s');
+    expect(made).toMatchObject({ status: 0, rows: [{ revision: 50 }] });
+    expect(backup({ rest: http }, 'verify', made.rows[0]!.id)).toMatchObject({
+      status: 0,
+      stderr: '',
+    });
+    expect(readdirSync(folder).filter((name) => !name.startsWith('.'))).toHaveLength(1);
+    const others = layout === 'nodes' ? [] : ['nats-1', 'backup-1'];
+    expect(cluster.names('nats', 'backup')).toEqual(others);
+    cluster.expectAllRun();
+    cluster.expectNothingForbidden();
+  },
+);
 
 longTest()('a bucket that cannot be opened fails backups, and the node serves', async () => {
   const env = { KVSTORE_BACKUP_BUCKET: 'a/b', KVSTORE_BACKUP_ENDPOINT: 'http://127.0.0.1:9' };

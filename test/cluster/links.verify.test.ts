@@ -1,6 +1,6 @@
 /** A cluster whose consensus processes have direct links: what they take over from NATS, and what happens without them. */
 import { eventually } from '@kvstore/testing';
-import { Cluster, EACH_LAYOUT } from '../support/cluster.ts';
+import { Cluster, eachLayout } from '../support/cluster.ts';
 import { Counter } from '../support/workloads/counter.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
@@ -19,7 +19,7 @@ async function untilLinked(cluster: Cluster, counter: Counter): Promise<string> 
   return leader;
 }
 
-test.each(EACH_LAYOUT)(
+test.each(eachLayout({ inCi: 'services' }))(
   '%s: entries take the links, and a dead leader or nats-server costs no write',
   async (layout) => {
     const cluster = await Cluster.start({
@@ -51,7 +51,7 @@ test.each(EACH_LAYOUT)(
   },
 );
 
-test.each(EACH_LAYOUT)(
+test.each(eachLayout({ inCi: 'nodes' }))(
   '%s: with --tls, links use TLS with the certificates of the processes',
   async (layout) => {
     const cluster = Cluster.launch({

@@ -3,7 +3,7 @@
  * completes it, reports the total count, and leaves alone what was written meanwhile.
  */
 import { eventually } from '@kvstore/testing';
-import { Cluster, EACH_LAYOUT } from '../support/cluster.ts';
+import { Cluster, eachLayout } from '../support/cluster.ts';
 import { manyKey, putMany } from '../support/workloads/many-keys.ts';
 import { Writers } from '../support/workloads/writers.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
@@ -13,7 +13,7 @@ const STEP = 1_000;
 
 const directory = directoryForEachTest();
 
-test.each(EACH_LAYOUT)(
+test.each(eachLayout({ inCi: 'nodes' }))(
   `%s: ${KEYS} keys are deleted in steps of one revision, also when the leader is killed half-way`,
   async (layout) => {
     const args = ['--no-restart'];

@@ -5,7 +5,7 @@
  */
 import { KvClient, KvError } from '@kvstore/client';
 import { Dice, eventually, runSeed } from '@kvstore/testing';
-import { Cluster, EACH_LAYOUT } from '../support/cluster.ts';
+import { Cluster, eachLayout } from '../support/cluster.ts';
 import { putMany } from '../support/workloads/many-keys.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
@@ -35,7 +35,7 @@ const EXPECTED = new Set([
 
 const directory = directoryForEachTest();
 
-test.each(EACH_LAYOUT)(
+test.each(eachLayout({ inCi: 'nodes' }))(
   '%s: on every replica an index equals a scan at every revision, after the leader and each storage were killed',
   async (layout) => {
     const seed = runSeed();

@@ -1,11 +1,11 @@
 /** Values of 16 MiB through a real cluster, also while its leader dies. */
-import { Cluster, EACH_LAYOUT } from '../support/cluster.ts';
+import { Cluster, eachLayout } from '../support/cluster.ts';
 import { largeValue, MIB, sumOf } from '../support/workloads/large-value.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const directory = directoryForEachTest();
 
-test.each(EACH_LAYOUT)(
+test.each(eachLayout({ inCi: 'services' }))(
   '%s: a value of 16 MiB comes back byte for byte, across a leader change',
   async (layout) => {
     const cluster = await Cluster.start({

@@ -7,7 +7,7 @@ import { eventually } from '@kvstore/testing';
 import { GrpcTestClient } from '../../apps/gateway/test-support/grpc-client.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { ChangingKeys, type Listed, type ListedEntry } from '../support/workloads/changing-keys.ts';
-import { Cluster, EACH_LAYOUT } from '../support/cluster.ts';
+import { Cluster, eachLayout } from '../support/cluster.ts';
 
 const KEYS = 100_000;
 const LIMIT = 1_000;
@@ -138,7 +138,7 @@ function untilListed(cluster: Cluster): Promise<void> {
   return eventually('every gateway lists keys', isListed, ABLE_MS_MAX);
 }
 
-test.each(EACH_LAYOUT)(
+test.each(eachLayout({ inCi: 'nodes' }))(
   `%s: pages of ${KEYS} keys that change are the keys of one revision, each once`,
   async (layout) => {
     const args = ['--no-restart'];

@@ -4,8 +4,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Limits } from '@kvstore/contract';
-import { root } from '../support/member.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { IS_CI } from '@kvstore/testing';
+import { installedPackage } from '../support/installed-package.ts';
 import type { CappedStore } from './capped-store.ts';
 import { times } from './contents.ts';
 import { KNOWN_CASES } from './known-cases.ts';
@@ -13,34 +13,28 @@ import { Stage } from './stage.ts';
 
 const TEST_MS = 900_000;
 const run = promisify(execFile);
-const project = temporaryDirectory();
-const KVSTORE = join(project.path, 'node_modules/.bin/kvstore');
-const SUPERVISOR = join(project.path, 'node_modules/kvstore/dist/package/dist/supervisor/main.js');
+const { kvstore, supervisor } = await installedPackage();
 const stage = new Stage();
 
-beforeAll(async () => {
-  const { stdout } = await run('npm', ['pack', '--silent', '--pack-destination', project.path], {
-    cwd: root,
-  });
-  writeFileSync(join(project.path, 'package.json'), '{}');
-  await run('npm', ['install', '--silent', '--no-audit', `./${stdout.trim()}`], {
-    cwd: project.path,
-  });
-}, TEST_MS);
 afterEach(() => stage.clear(), TEST_MS);
-afterAll(() => project.remove());
 
 function startNode(limitMib: number): Promise<CappedStore> {
-  return stage.node(limitMib, { program: [KVSTORE, 'start'] });
+  return stage.node(limitMib, { program: [kvstore, 'start'] });
 }
 
-describe.each([
+const STORES = [
   ['one node in 512 MiB', () => startNode(512), Limits.valueBytesMax],
   ['one node in 256 MiB', () => startNode(256), Limits.inlineBytesMax],
-  ['the layout nodes', () => stage.cluster(512, 'nodes', SUPERVISOR), Limits.valueBytesMax],
-  ['the layout services', () => stage.cluster(512, 'services', SUPERVISOR), Limits.valueBytesMax],
-])('%s', (_store, start, valueBytesMax) => {
-  test.each(Object.entries(KNOWN_CASES))(
+  ['the layout nodes', () => stage.cluster(512, 'nodes', supervisor), Limits.valueBytesMax],
+  ['the layout services', () => stage.cluster(512, 'services', supervisor), Limits.valueBytesMax],
+] as const;
+
+describe.each(STORES)('%s', (store, start, valueBytesMax) => {
+  // CI plays each case on one of the stores.
+  const isPlayed = (_case: unknown, n: number) =>
+    !IS_CI || STORES[n % STORES.length]?.[0] === store;
+
+  test.each(Object.entries(KNOWN_CASES).filter(isPlayed))(
     'survives %s',
     async (_title, play) => {
       const trial = stage.trial(await start());
@@ -134,5 +128,5 @@ function cappedDryRun(words: readonly string[], content: string) {
   const file = join(stage.folder(), 'input');
   writeFileSync(file, content);
   const [shell, ...launch] = stage.cgroup(256).launcher;
-  return run(shell, [...launch, KVSTORE, ...words, file, '--dry-run'], { maxBuffer: Infinity });
+  return run(shell, [...launch, kvstore, ...words, file, '--dry-run'], { maxBuffer: Infinity });
 }

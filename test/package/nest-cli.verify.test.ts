@@ -1,8 +1,9 @@
 /** `nest build` and `nest start` work in a clone in which nothing was built. */
 import { execFile } from 'node:child_process';
-import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, globSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { someInCi } from '@kvstore/testing';
 import { root } from '../support/member.ts';
 
 const execute = promisify(execFile);
@@ -19,7 +20,10 @@ beforeAll(async () => {
   for (const file of stdout.split('\0').filter(Boolean)) {
     if (existsSync(join(root, file))) cpSync(join(root, file), join(clone, file));
   }
-  await execute('cp', ['-Rl', '-P', join(root, 'node_modules'), clone]);
+  const installed = globSync(['node_modules', '{apps,clients,libs,libs/*}/*/node_modules'], {
+    cwd: root,
+  });
+  await execute('cp', ['-Rl', '-P', '--parents', ...installed, clone], { cwd: root });
   await nest('build', 'gateway');
 }, 600_000);
 afterAll(() => rmSync(clone, { recursive: true }));
@@ -28,9 +32,11 @@ test('nest build makes the program of a service', () => {
   expect(existsSync(join(clone, 'dist/gateway/main.js'))).toBe(true);
 });
 
-test.each([
+const COMMANDS = [
   ...['gateway', 'consensus', 'storage', 'backup', 'node'].map((app) => [app, `node dist/${app}/`]),
   ['standalone', 'npm start'],
-])('nest start %s runs the service', async (app, command) => {
+];
+
+test.each(someInCi(COMMANDS, 1))('nest start %s runs the service', async (app, command) => {
   expect(await nest('start', app, '--', '--help')).toContain(`Usage: ${command}`);
 });

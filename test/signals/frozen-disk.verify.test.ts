@@ -7,7 +7,7 @@ import { freezableDisk } from '../faults/inject/disks.ts';
 import { FaultSite } from '../faults/site.ts';
 import { releasedMain } from '../releases/fixtures.ts';
 import { askSupervisor } from '../../apps/supervisor/src/cluster/control-socket.ts';
-import { type Cluster, EACH_LAYOUT, LAYOUTS } from '../support/cluster.ts';
+import { type Cluster, eachLayout, LAYOUTS } from '../support/cluster.ts';
 import { installedPackage, runInstalled, startInstalled } from '../support/installed-package.ts';
 import { LoopDisk } from '../support/host/loop-disk.ts';
 import { root } from '../support/member.ts';
@@ -50,7 +50,7 @@ async function expectEachGatewayToServe({ http }: Cluster): Promise<void> {
   }
 }
 
-describe.each(EACH_LAYOUT)('an idle cluster of %s', (layout) => {
+describe.each(eachLayout({ inCi: 'nodes' }))('an idle cluster of %s', (layout) => {
   test('lets only the member with the frozen disk stop, and a frozen leader hands over', async () => {
     const { cluster, disk, kvstore } = await start(LAYOUTS[layout]);
     const admin = `${cluster.http[0]}/api/v1/admin`;

@@ -2,7 +2,7 @@
 import { cpSync, globSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { Cluster, EACH_LAYOUT } from '../support/cluster.ts';
+import { Cluster, eachLayout } from '../support/cluster.ts';
 import { installedPackage, runInstalled, startInstalled } from '../support/installed-package.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
@@ -67,7 +67,7 @@ test('one node goes on when its directory is back, and writes nothing into a cop
   expect(files()).toEqual(copied);
 });
 
-test.each(EACH_LAYOUT)(
+test.each(eachLayout({ inCi: 'services' }))(
   'a cluster of %s takes writes until a majority has lost its directories',
   async (layout) => {
     const { supervisor: main } = await installedPackage();

@@ -1,6 +1,6 @@
 /** Every line of docs/reference/signals.md, with the installed package. `SIGNALS_LOG=FILE` records the seconds until red. */
 import { appendFileSync } from 'node:fs';
-import { needs, needsLinux } from '@kvstore/testing';
+import { needs, needsLinux, someInCi } from '@kvstore/testing';
 import { promtool } from '../alerts/rules.ts';
 import { faults } from '../faults/catalogue.ts';
 import { type Fault, targetOf } from '../faults/fault.ts';
@@ -18,7 +18,7 @@ for (const { title, lines } of subjects) {
     const fault = faults.find(({ name }) => name === line.fault) as Fault;
     return line.clusters.map((flags) => ({ line, fault, setup: { flags, needs: fault.needs } }));
   });
-  for (const { line, fault, setup } of groupedBySetup(runs, (run) => run.setup)) {
+  for (const { line, fault, setup } of groupedBySetup(someInCi(runs, 2), (run) => run.setup)) {
     const name = `${title}: ${fault.name} (${setup.flags.join(' ')})`;
     test(`${name} shows as the table says`, async () => {
       needsLinux();

@@ -10,7 +10,7 @@ import { needs } from '@kvstore/testing';
 import { firedAlerts } from '../alerts/evaluation.ts';
 import { Recorder, SCRAPE_SECONDS } from '../alerts/recording.ts';
 import { promtool } from '../alerts/rules.ts';
-import { type ClusterFile, EACH_LAYOUT } from '../support/cluster.ts';
+import { type ClusterFile, eachLayout } from '../support/cluster.ts';
 import { root } from '../support/member.ts';
 import { Program } from '../support/program.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
@@ -21,7 +21,7 @@ const BENCH = ['--conditions=kvstore-source', 'bench/run.ts', 'peers', '--no-etc
 
 const directory = directoryForEachTest();
 
-test.each(EACH_LAYOUT)(
+test.each(eachLayout({ inCi: 'nodes' }))(
   'no alert fires in the layout %s',
   async (layout) => {
     needs(promtool('--version') !== undefined, 'promtool');

@@ -9,7 +9,7 @@ import { DAY_MS, HOUR_MS } from '../faults/inject/clocks.ts';
 import { libfaketime, wrongClock } from '../faults/inject/faketime.ts';
 import { SharedSite } from '../faults/shared-site.ts';
 import { aimedAt } from '../faults/victims.ts';
-import { EACH_LAYOUT, LAYOUTS } from '../support/cluster.ts';
+import { eachLayout, LAYOUTS } from '../support/cluster.ts';
 import { fakeClock, setFakeClock } from '../support/host/faketime.ts';
 import { installedPackage, runInstalled, startInstalled } from '../support/installed-package.ts';
 import { killLeftovers } from '../support/member.ts';
@@ -63,7 +63,7 @@ function machine(name: string, ...args: readonly string[]) {
   };
 }
 
-test.each(EACH_LAYOUT)(
+test.each(eachLayout({ inCi: 'services' }))(
   'a wrong clock of the backup service and the leader changes nothing (%s)',
   async (layout) => {
     const { supervisor: main } = await installedPackage();

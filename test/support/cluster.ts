@@ -29,10 +29,7 @@ export type Layout = keyof typeof LAYOUTS;
 
 export const EACH_LAYOUT = Object.keys(LAYOUTS) as readonly Layout[];
 
-/**
- * `EACH_LAYOUT` for a suite that runs on every commit: CI uses one layout, and the run of the
- * suite's group uses both.
- */
+/** The layouts of a long test: CI uses one, and the run of the suite's group uses both. */
 export function eachLayout({ inCi }: { readonly inCi: Layout }): readonly Layout[] {
   return EACH_LAYOUT.filter((layout) => !IS_CI || layout === inCi);
 }

@@ -1,5 +1,6 @@
 /** The known heavy requests with four gateway threads, in the least memory for which `auto` chooses four. */
 import { Limits } from '@kvstore/contract';
+import { someInCi } from '@kvstore/testing';
 import { KNOWN_CASES } from '../heavy/known-cases.ts';
 import { Stage } from '../heavy/stage.ts';
 
@@ -8,7 +9,7 @@ const stage = new Stage();
 
 afterEach(() => stage.clear());
 
-test.each(Object.entries(KNOWN_CASES))('a node survives %s', async (_title, play) => {
+test.each(someInCi(Object.entries(KNOWN_CASES), 4))('a node survives %s', async (_title, play) => {
   const trial = stage.trial(await stage.node(LIMIT_MIB, { env: { KVSTORE_GATEWAY_THREADS: '4' } }));
   await play(trial, Limits.valueBytesMax);
   await trial.killAndRestart();

@@ -20,7 +20,16 @@ export function amount(sample: number, all: number, inCi = all): number {
 
 /** In the long run all cases, otherwise about `sample` of them, evenly spread. */
 export function some<T>(cases: readonly T[], sample: number): readonly T[] {
-  const step = isLong ? 1 : Math.max(1, cases.length / sample);
+  return isLong ? cases : evenlySpread(cases, sample);
+}
+
+/** For a long suite whose cases would not fit into a share: about `count` of them in CI, and otherwise all. */
+export function someInCi<T>(cases: readonly T[], count: number): readonly T[] {
+  return IS_CI ? evenlySpread(cases, count) : cases;
+}
+
+function evenlySpread<T>(cases: readonly T[], count: number): readonly T[] {
+  const step = Math.max(1, cases.length / count);
   return Array.from(
     { length: Math.ceil(cases.length / step) },
     (_, i) => cases[Math.floor(i * step)] as T,

@@ -25,7 +25,7 @@ export { MemoryEngineFiles, MemoryIncomingFiles } from './engine-files-memory.ts
 export { openMemoryEngine } from './engine-memory.ts';
 export { eventually, LocalCluster, realClock, realTimers } from './local-cluster.ts';
 export type { LocalClusterOptions, MemberStores } from './local-cluster.ts';
-export { amount, IS_CI, longTest, some } from './evidence.ts';
+export { amount, IS_CI, longTest, some, someInCi } from './evidence.ts';
 export { freePort, freeUdpPort } from './free-port.ts';
 export { NatsServer } from './nats-server.ts';
 export type { NatsServerOptions } from './nats-server.ts';

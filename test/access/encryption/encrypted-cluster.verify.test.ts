@@ -9,7 +9,7 @@ import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
 import { clockAt, releasesWith, unpackNamedStore } from '../../releases/fixtures.ts';
 import { FLUSHES, ROUNDS } from '../../releases/records/unsealed-cluster.ts';
-import { Cluster, EACH_LAYOUT, type Layout } from '../../support/cluster.ts';
+import { Cluster, EACH_LAYOUT, eachLayout, type Layout } from '../../support/cluster.ts';
 import { kvstore } from '../../support/command-line.ts';
 import {
   encryptionOf,
@@ -45,7 +45,7 @@ async function started(layout: Layout, env: Readonly<Record<string, string>>) {
   return cluster;
 }
 
-test.each(EACH_LAYOUT)(
+test.each(eachLayout({ inCi: 'services' }))(
   '%s: no plain text after flushes, a backup, a new key and a snapshot',
   async (layout) => {
     const backups = join(directory.path, 'backups');

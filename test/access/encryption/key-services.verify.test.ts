@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { Cluster, EACH_LAYOUT, killLeftoverClusters } from '../../support/cluster.ts';
+import { Cluster, eachLayout, killLeftoverClusters } from '../../support/cluster.ts';
 import { kvstore } from '../../support/command-line.ts';
 import {
   encryptionOf,
@@ -183,7 +183,7 @@ withVault(
   TEST_MS,
 );
 
-withVault.each(EACH_LAYOUT)(
+withVault.each(eachLayout({ inCi: 'services' }))(
   'data keys that Vault no longer decrypts raise the alarm until a reseal (layout %s)',
   async (layout) => {
     const vault = await startVault();

@@ -5,6 +5,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { IS_CI } from '@kvstore/testing';
 import { Member, root } from '../../support/member.ts';
 import { directoryForAllTests } from '../../support/test-directory.ts';
 import { CALLS } from './calls.ts';
@@ -15,7 +16,8 @@ interface Sample {
 }
 
 const TEST_MS = 900_000;
-/** One byte for each event would exceed it. */
+const EVENTS = IS_CI ? 100_000 : 1_000_000;
+/** Ten bytes for each of 100,000 events would exceed it, and no object is smaller. */
 const HEAP_GROWTH_BYTES_MAX = 900_000;
 /** Ten times the calls cost ten times as much if they are linear, and a hundred times if quadratic. */
 const BURST_FACTOR_MAX = { heap: 15, cpu: 25 };
@@ -37,9 +39,9 @@ async function run(program: string, ...words: (string | number)[]): Promise<Samp
 }
 
 test(
-  'a program that watches, locks, works a queue and lags has the same heap after a million events',
+  `a program that watches, locks, works a queue and lags has the same heap after ${EVENTS} events`,
   async () => {
-    const [early, late] = await run('steady-program.ts', 10_000, 1_000_000);
+    const [early, late] = await run('steady-program.ts', 10_000, EVENTS);
     expect(late!.heapBytes - early!.heapBytes).toBeLessThan(HEAP_GROWTH_BYTES_MAX);
   },
   TEST_MS,

@@ -95,7 +95,10 @@ longTest().each<[WayName, string]>([
 ])('%s: %s', (way, life) => live(way, new SeededRandom(SEED), fixed(life)), LIFE_MS);
 
 const lives = (Object.keys(WAYS) as WayName[]).flatMap((way, i) =>
-  Array.from({ length: amount(0, 2) }, (_, round) => [way, 100 * SEED + 10 * i + round] as const),
+  Array.from(
+    { length: amount(0, 2, 1) },
+    (_, round) => [way, 100 * SEED + 10 * i + round] as const,
+  ),
 );
 
 longTest().each(lives)(

@@ -4,7 +4,7 @@
  */
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
-import { Cluster, EACH_LAYOUT } from '../../support/cluster.ts';
+import { Cluster, eachLayout } from '../../support/cluster.ts';
 import { runCli } from '../../support/command-line.ts';
 import { manyKey, putMany } from '../../support/workloads/many-keys.ts';
 import { Member } from '../../support/member.ts';
@@ -65,20 +65,23 @@ test('the advised size of the cache ends the misses, and the finding', async () 
   await node.stop();
 });
 
-test.each(EACH_LAYOUT)('in the layout %s, each node is tuned and advised', async (layout) => {
-  const env = { KVSTORE_TUNING: 'auto', KVSTORE_MEMORY_LIMIT: '100MB' };
-  const cluster = await Cluster.start({ dataDir: directory.path, layout, env });
-  const endpoint = cluster.http[0] as string;
-  const kv = new KvClient(endpoint);
-  const nodes = ['node-1', 'node-2', 'node-3'];
-  await eventually('all nodes answer', async () => {
-    const { findings = [], unchecked = [] } = await kv.call('Advice', {});
-    const low = findings.filter(({ rule }) => rule === 'memory-limit').map(({ node }) => node);
-    return unchecked.length === 0 && nodes.every((node) => low.includes(node));
-  });
-  await eventually('the status shows the pools', async () => {
-    const { stdout } = await kvstore(endpoint, 'status');
-    return stdout.match(/^\s*node-\d +[\d.]+ MB +[\d.]+ [KM]?B +[\d.]+ [KM]?B$/gm)?.length === 3;
-  });
-  await cluster.stop();
-});
+test.each(eachLayout({ inCi: 'nodes' }))(
+  'in the layout %s, each node is tuned and advised',
+  async (layout) => {
+    const env = { KVSTORE_TUNING: 'auto', KVSTORE_MEMORY_LIMIT: '100MB' };
+    const cluster = await Cluster.start({ dataDir: directory.path, layout, env });
+    const endpoint = cluster.http[0] as string;
+    const kv = new KvClient(endpoint);
+    const nodes = ['node-1', 'node-2', 'node-3'];
+    await eventually('all nodes answer', async () => {
+      const { findings = [], unchecked = [] } = await kv.call('Advice', {});
+      const low = findings.filter(({ rule }) => rule === 'memory-limit').map(({ node }) => node);
+      return unchecked.length === 0 && nodes.every((node) => low.includes(node));
+    });
+    await eventually('the status shows the pools', async () => {
+      const { stdout } = await kvstore(endpoint, 'status');
+      return stdout.match(/^\s*node-\d +[\d.]+ MB +[\d.]+ [KM]?B +[\d.]+ [KM]?B$/gm)?.length === 3;
+    });
+    await cluster.stop();
+  },
+);

@@ -9,7 +9,7 @@ import { HISTORY_AGE_MS_MIN } from '@kvstore/state-machine';
 import { Dice, eventually, runSeed } from '@kvstore/testing';
 import { preloaded } from '../../faults/preloaded/preloaded.ts';
 import { writeSetting } from '../../faults/preloaded/settings.ts';
-import { Cluster, EACH_LAYOUT } from '../../support/cluster.ts';
+import { Cluster, eachLayout } from '../../support/cluster.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { LiveViewer, PREFIX, type Transport } from '../../support/workloads/live-viewers.ts';
 
@@ -110,7 +110,7 @@ async function longOutage(cluster: Cluster): Promise<void> {
   await cluster.untilReady(WAIT_MS);
 }
 
-test.each(EACH_LAYOUT)(
+test.each(eachLayout({ inCi: 'nodes' }))(
   `%s, SEED=${SEED}: every view ends equal to the store, and resuming delivers each change once`,
   async (layout) => {
     const dice = new Dice(SEED);

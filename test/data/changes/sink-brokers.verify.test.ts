@@ -1,14 +1,14 @@
 /** Sinks of real clusters to JetStream and Kafka, while gateway, leader and broker are killed. */
 import { hasKcat } from '../../../libs/features/src/sinks/worker/destinations/kafka-mock.test-support.ts';
 import { jetstreamReceiver, kafkaReceiver } from '../../support/peers/broker-receivers.ts';
-import { EACH_LAYOUT } from '../../support/cluster.ts';
+import { eachLayout } from '../../support/cluster.ts';
 import { expectEveryChangeDespiteKills } from '../../support/workloads/sink-under-kills.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 
 const LONG_MS = 900_000;
 const directory = directoryForEachTest();
 
-describe.each(EACH_LAYOUT)('in the layout %s', (layout) => {
+describe.each(eachLayout({ inCi: 'services' }))('in the layout %s', (layout) => {
   test(
     'JetStream gets every change, first deliveries in order',
     async () => expectEveryChangeDespiteKills(directory.path, layout, await jetstreamReceiver()),

@@ -1,18 +1,19 @@
 /** A thousand watchers of their own keys and ten of all, while the processes that serve them are killed in turn. */
 import { KvClient } from '@kvstore/client';
+import { IS_CI } from '@kvstore/testing';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { Writers } from '../../support/workloads/writers.ts';
-import { Cluster, EACH_LAYOUT } from '../../support/cluster.ts';
+import { Cluster, eachLayout } from '../../support/cluster.ts';
 import { closeLeftoverWatchers, Watchers } from '../../support/workloads/watchers.ts';
 
-const KILLS = 12;
+const KILLS = IS_CI ? 3 : 12;
 const WRITES_BETWEEN = 500;
 
 afterEach(closeLeftoverWatchers);
 const directory = directoryForEachTest();
 
-test.each(EACH_LAYOUT)(
-  '%s: every watcher receives exactly the history, through a dozen kills',
+test.each(eachLayout({ inCi: 'services' }))(
+  `%s: every watcher receives exactly the history, through ${KILLS} kills`,
   async (layout) => {
     const args = ['--no-restart'];
     const cluster = await Cluster.start({ dataDir: directory.path, layout, args });

@@ -5,7 +5,7 @@
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { needsLinux } from '@kvstore/testing';
+import { needsLinux, someInCi } from '@kvstore/testing';
 import { faults } from '../../faults/catalogue.ts';
 import { type Fault, targetOf, withFault } from '../../faults/fault.ts';
 import { ONE_NODE, THREE_NODES } from '../../faults/flags.ts';
@@ -46,6 +46,8 @@ const INTERRUPTING = new Set([
 /** Long enough for a takeover to begin. */
 const FAULT_MS = LEASE_MS + 3_000;
 const WRITE_PAUSE_MS = 250;
+/** Of each group. */
+const FAULTS_IN_CI = 4;
 
 const shared = new SharedSite();
 let regions: GuardedPrimary | undefined;
@@ -65,7 +67,7 @@ const sharedToken: Need = ({ folder }) =>
 export function testFaults(group: Group): void {
   const own = tried.filter((fault) => groupOf(fault) === group);
   afterAll(() => shared.stop());
-  test.each(groupedBySetup(own, setupOf))(
+  test.each(groupedBySetup(someInCi(own, FAULTS_IN_CI), setupOf))(
     'one region takes writes, or the status says why none can: $name',
     tryFault,
     900_000,

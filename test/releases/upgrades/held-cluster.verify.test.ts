@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { Cluster, EACH_LAYOUT } from '../../support/cluster.ts';
+import { Cluster, eachLayout } from '../../support/cluster.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { Writers } from '../../support/workloads/writers.ts';
 import { NEWEST_LEVEL, releasedMain } from '../fixtures.ts';
@@ -19,7 +19,7 @@ async function versionOf(rest: string): Promise<string> {
   return ((await (await call(rest, 'admin/status')).json()) as { version: string }).version;
 }
 
-test.each(EACH_LAYOUT)(
+test.each(eachLayout({ inCi: 'services' }))(
   '%s: no write is lost on the way back, and the level rises without the limit',
   async (layout) => {
     const main = releasedMain('supervisor');

@@ -9,7 +9,7 @@ import { mkdirSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { KvClient } from '@kvstore/client';
-import { eventually, freePort } from '@kvstore/testing';
+import { eventually, freePort, IS_CI } from '@kvstore/testing';
 import { killLeftovers, Member } from '../../support/member.ts';
 import { newKeyFile } from '../../support/stored/encrypted-data.ts';
 import { Loops } from '../../support/workloads/loops.ts';
@@ -22,8 +22,12 @@ const SMALL_FILES = { KVSTORE_MEMTABLE_SIZE: '8MB' };
 
 afterAll(killLeftovers);
 
+let cases = 0;
+
+/** In CI, the cases take the shapes in turn. */
 function onEachShape(title: string, run: (shape: Shape) => Promise<void>): void {
-  test.each(SHAPES)(`$title: ${title}`, run, CASE_MS_MAX);
+  const turn = cases++ % SHAPES.length;
+  test.each(SHAPES.filter((_, n) => !IS_CI || n === turn))(`$title: ${title}`, run, CASE_MS_MAX);
 }
 
 async function write(kv: KvClient, megabytes: number): Promise<void> {

@@ -1,6 +1,6 @@
 /** The gate of the model: ordinary seeds catch each seeded bug. `RUN_SEED` chooses other seeds. */
 import { join } from 'node:path';
-import { runSeed } from '@kvstore/testing';
+import { runSeed, someInCi } from '@kvstore/testing';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { circumstancesOf } from '../circumstances.ts';
 import { describeSeed } from '../report.ts';
@@ -18,7 +18,7 @@ function seedsFor({ age }: ProductMutant): readonly number[] {
   return seeds;
 }
 
-test.each(MUTANTS)(
+test.each(someInCi(MUTANTS, 1))(
   '$id: the model notices that $title',
   async (mutant) => {
     const folder = temporaryDirectory();
