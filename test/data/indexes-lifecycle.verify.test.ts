@@ -154,7 +154,10 @@ test('array indexes and case-insensitive indexes agree with a model through rest
       '--backup-folder',
       folder('backups'),
     );
-    const fromFiles = await Member.start({ dataDir: folder('files') });
+    const fromFiles = await Member.start({
+      dataDir: folder('files'),
+      env: { KVSTORE_BACKUP_TYPE: 'none' },
+    });
     const rebuilt = await Member.start({ dataDir: folder('empty'), env });
     await run(rebuilt.rest, `backup restore --backup ${id}`);
     for (const node of [fromFiles, rebuilt]) {

@@ -1,6 +1,5 @@
 /** Tests when the chart and the plain manifests create a new store, and when they do not. */
 import { randomUUID } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../support/member.ts';
 import { CHART } from './chart.ts';
@@ -66,19 +65,16 @@ const VALUES = {
     await kube.plane.run('helm', ['uninstall', 'kvstore']);
     await kubectl('delete pvc/data-kvstore-0');
     const apply = () => kube.plane.run('kubectl', ['apply', '-f', join(root, 'deploy/kubernetes')]);
-    const manual = readFileSync(join(root, 'docs/reference/kubernetes-rules.md'), 'utf8');
-    const words = /-- kvstore (init [^`]*)\n`/.exec(manual)![1]!.split(/[\s\\]+/);
-    const init = () => kube.exec('kvstore-0', ...words);
     await apply();
     await kube.createSecrets('kvstore', 'kvstore');
-    expect(await init()).toContain('a new store is founded');
+    expect(await kube.initByManual()).toContain('a new store is founded');
     await apply();
-    expect(await init()).not.toContain('a new store is founded');
+    expect(await kube.initByManual()).not.toContain('a new store is founded');
 
     await kubectl('-n kvstore delete statefulset,pvc --all');
     kube.pods.output = '';
     await apply();
     await kube.until('the pods wait', () => kube.pods.output.includes('kvstore init'));
-    expect(await init()).toContain('a new store is founded');
+    expect(await kube.initByManual()).toContain('a new store is founded');
   });
 });

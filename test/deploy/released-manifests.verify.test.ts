@@ -36,6 +36,7 @@ import { rollingUpdateOf, TestKubernetes } from './test-kubernetes.ts';
     pods.images.set('kvstore:released', releasedPackage());
     await apply(`test/releases/testdata/release-${NEWEST_RELEASE}/kubernetes`, 'kvstore:released');
     await kube.createSecrets('kvstore', 'kvstore');
+    await kube.initByManual();
     await kube.untilRolledOut('kvstore', 'kvstore');
     const before = await objects();
     expect(before).toContain('data-kvstore-2');

@@ -3,12 +3,14 @@
  */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { connect, createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
 import type { Service } from 'kubernetes-types/core/v1.js';
 import { eventually } from '@kvstore/testing';
+import { root } from '../support/member.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { ControlPlane } from './control-plane.ts';
 import { Kubelet } from './kubelet.ts';
@@ -101,6 +103,15 @@ export class TestKubernetes {
     const find = () => this.kubelet.running.find((each) => each.pod.metadata!.name === pod);
     await this.until(`${pod} runs`, () => find() !== undefined);
     return find()!.process.kvstore(words);
+  }
+
+  /** Runs the command by which the manual founds a store with the plain manifests. */
+  initByManual(): Promise<string> {
+    const manual = readFileSync(join(root, 'docs/reference/kubernetes-rules.md'), 'utf8');
+    return this.exec(
+      'kvstore-0',
+      .../-- kvstore (init [^`]*)\n`/.exec(manual)![1]!.split(/[\s\\]+/),
+    );
   }
 
   until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {

@@ -96,7 +96,10 @@ test('both kinds of restore bring back the keys of a time, and refuse the old re
   await kvstore(node, 'backup now');
 
   await kvstore(undefined, `restore --data-dir new/data --backup-folder backups --time ${time}`);
-  const restored = await Member.start({ dataDir: folder('new'), env });
+  const restored = await Member.start({
+    dataDir: folder('new'),
+    env: { ...env, KVSTORE_BACKUP_TYPE: 'none' },
+  });
   expect(await contentOf(restored)).toEqual(expected);
   await expect(call(restored, 'kv/range', { ...ALL, revision })).rejects.toThrow('compacted');
   await write(restored, '\xfe', LEASE);
