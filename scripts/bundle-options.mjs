@@ -140,6 +140,10 @@ const kvPath = (path) => require('url').fileURLToPath(kvUrl(path));`,
  */
 const NEEDS_NAMES = /\bclass (\w+ extends [\w.]*(Error|Exception)|Sequence)\b|\b[A-Z]\w+\.name\b/;
 
+/** esbuild does not follow a `require` that a module makes for itself, and the package has no `node_modules` to find there. */
+const OWN_REQUIRE = 'const require = createRequire(import.meta.url);';
+const NEEDS_BUNDLED_REQUIRE = /kafka\/dist\/protocol\/murmur2\.js$/;
+
 const USES_METADATA = /\bReflect\.((define|get|has|delete)(Own)?Metadata|metadata\b)/;
 
 /** @type {(root: string) => import('esbuild').Plugin} */
@@ -159,7 +163,8 @@ const adaptModules = (root) => ({
         .replace(/^node_modules/, MODULES)
         .replace(/\.ts$/, '.js');
       const [file, folder] = [place, dirname(place)].map((each) => JSON.stringify(each));
-      let contents = source.replaceAll('import.meta.url', `kvUrl(${file})`);
+      let contents = NEEDS_BUNDLED_REQUIRE.test(place) ? source.replace(OWN_REQUIRE, '') : source;
+      contents = contents.replaceAll('import.meta.url', `kvUrl(${file})`);
       if (/\b__(dirname|filename)\b/.test(source)) {
         contents = `var __filename = kvPath(${file}), __dirname = kvPath(${folder});${contents}`;
       }

@@ -59,3 +59,24 @@ test.each([
   const loaded = loadedBy(app, entry);
   expect(LARGE.filter((name) => loaded.includes(name))).toEqual(expected);
 });
+
+/**
+ * What such a module requires is found in a checkout, and missing in the installed package. These load only optional
+ * packages, or code that we do not use. For any other, extend `NEEDS_BUNDLED_REQUIRE`.
+ */
+const MAY_HAVE_OWN_REQUIRE = [
+  /^@nestjs\/(common\/utils\/load-package|core\/nest-application|mapped-types\/)/,
+  /^@nestjs\/(graphql\/dist\/federation\/|microservices\/\w+\/\w+-(grpc|mqtt|rmq))/,
+  /^@platformatic\/kafka\/dist\/(ajv|apis\/lazy|protocol\/crc32c|registries\/)/,
+  /^fdir\//,
+];
+
+test('no module loads code that it needs by a `require` of its own', () => {
+  const modules = [...chunks.values()].flatMap(
+    (code) => code.match(/(?<=createRequire\d*\(kvUrl\("modules\/)[^"]+/g) ?? [],
+  );
+  expect(modules).not.toEqual([]);
+  expect(modules.filter((path) => !MAY_HAVE_OWN_REQUIRE.some((each) => each.test(path)))).toEqual(
+    [],
+  );
+});

@@ -1,5 +1,5 @@
 /**
- * A sink of a cluster with users, TLS and encryption, while writers are busy and the delivering gateway,
+ * A sink of an installed cluster with users, TLS and encryption, while writers are busy and the delivering gateway,
  * the leader and the receiver are killed in turn. `SINK_KILLS` sets how often.
  */
 import { randomBytes } from 'node:crypto';
@@ -9,6 +9,7 @@ import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { Cluster, type Layout } from '../cluster.ts';
+import { installedPackage } from '../installed-package.ts';
 import type { Receiver } from '../peers/sink-receiver.ts';
 import { Loops } from './loops.ts';
 
@@ -36,6 +37,7 @@ export async function expectEveryChangeDespiteKills(
   const cluster = Cluster.launch({
     dataDir,
     layout,
+    main: (await installedPackage()).supervisor,
     args: ['--tls', '--no-restart'],
     env: {
       KVSTORE_ENCRYPTION_KEY_FILE: keyFile,

@@ -7,11 +7,12 @@ import {
   type Broker,
   type ClusterMetadata,
   type ConnectionPool,
-  fetchV11,
   type Producer,
   ResponseError,
   UnsupportedCompressionError,
 } from '@platformatic/kafka';
+// The main entry loads its codecs from files that a bundle does not have.
+import { fetchV11 } from '@platformatic/kafka/apis';
 import type { PlacedRecord } from '../../../feed/api/index.ts';
 import { digestOf } from './destination.ts';
 
