@@ -9,7 +9,7 @@ import { kvstore, runCli } from '../../support/command-line.ts';
 import { exhaustInodes, fillDisk, mountTmpfs } from '../../support/host/tmpfs.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 
-const TIMES = { KVSTORE_FAILOVER_PROMISE: '12s', KVSTORE_FAILOVER_WAIT: '15s' };
+const SHORT_TIMES = { KVSTORE_FAILOVER_PROMISE: '12s', KVSTORE_FAILOVER_WAIT: '15s' };
 /** Large enough to be stored in chunks. */
 const VALUE_BYTES = 400_000;
 /** A proxy passes 1 MiB in each delay, so this is about 16 Mbit/s. */
@@ -22,11 +22,11 @@ afterEach(() => disk?.unmount());
 const folder = directoryForEachTest();
 
 /** Stops the standby, writes `megabytes` to the primary, and fills its disk. */
-async function fullPrimaryWithBacklog(megabytes: number, fill = fillDisk) {
+async function fullPrimaryWithBacklog(megabytes: number, fill = fillDisk, env = {}) {
   const dataDir = join(folder.path, 'east');
   mkdirSync(dataDir);
   disk = mountTmpfs(dataDir, 'size=600m,nr_inodes=500');
-  const { regions } = await WitnessedRegions.start(folder.path, () => ({ env: TIMES }));
+  const { regions } = await WitnessedRegions.start(folder.path, () => ({ env }));
   const [east, west] = regions;
   await west.kill();
 
@@ -68,6 +68,7 @@ async function keysOf(region: ProcessRegion): Promise<string[]> {
 }
 
 test('the standby says that it waits for its copy, and loses no acknowledged write', async () => {
+  // With the default times: one page that times out can keep the copy failing for 12 seconds.
   const { east, west, acknowledged } = await fullPrimaryWithBacklog(100);
   east.proxy.delay(SLOW_LINK_DELAY_MS);
   await west.start();
@@ -82,12 +83,14 @@ test('the standby says that it waits for its copy, and loses no acknowledged wri
     detail: expect.stringContaining('still copies'),
   });
   await untilServing(west);
-  expect(await keysOf(west)).toEqual(expect.arrayContaining(acknowledged));
+  const copied = await keysOf(west);
+  const missing = acknowledged.filter((key) => !copied.includes(key));
+  if (missing.length > 0) throw new Error(`lost ${missing.join()}:\n${west.process.output}`);
 }, 600_000);
 
 test('failover.copy_limit ends the wait, and the full primary exports the missing writes', async () => {
   // A primary that sees its space run out keeps the room to demote itself. This one must not.
-  const { east, west, acknowledged } = await fullPrimaryWithBacklog(50, exhaustInodes);
+  const { east, west, acknowledged } = await fullPrimaryWithBacklog(50, exhaustInodes, SHORT_TIMES);
   east.proxy.delay(3 * SLOW_LINK_DELAY_MS);
   await west.start({ KVSTORE_FAILOVER_COPY_LIMIT: '1s' });
   await untilServing(west);

@@ -78,7 +78,8 @@ test('a full primary is replaced without loss, and stays fenced after a restart 
   await eventually('the primary knows why it is fenced', async () => {
     const { code, detail } = await regions.call('primary', 'GET', 'keys/large');
     expect(code).toBe('NOT_PRIMARY');
-    return String(detail).includes('the other region has taken over');
+    // Its reserve may have had the room for the demotion.
+    return /the other region has taken over|no longer the primary/.test(String(detail));
   });
   await free();
   await untilShown('primary', 'role', 'demoted');
