@@ -43,6 +43,8 @@ const INTERRUPTING = new Set([
   'no-file-descriptors',
   'put-back-data',
 ]);
+/** These leave another number of voters, so the next fault needs a new cluster. */
+const LASTING = new Set(['add-member', 'remove-leader']);
 /** Long enough for a takeover to begin. */
 const FAULT_MS = LEASE_MS + 3_000;
 const WRITE_PAUSE_MS = 250;
@@ -122,7 +124,8 @@ async function tryFault(fault: Fault): Promise<void> {
     const seconds = Math.round((performance.now() - startedMs) / 1000);
     if (log !== undefined) appendFileSync(log, `${name} (${seconds} s): ${outcome}\n`);
     // A fault that is only recorded for the alerts has no repair.
-    const isRepaired = groupOf(fault) !== 'alerts' || lineOf(fault) !== undefined;
+    const isRepaired =
+      !LASTING.has(name) && (groupOf(fault) !== 'alerts' || lineOf(fault) !== undefined);
     if (outcome !== 'primary' || fault.spoilsCluster === true || !isRepaired) await shared.stop();
   }
 }
