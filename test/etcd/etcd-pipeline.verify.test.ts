@@ -137,7 +137,7 @@ test('a DeleteRange of more than 100,000 keys deletes none', async () => {
   expect(await etcd.call('Range', { ...EVERYTHING, limit: 1 })).toMatchObject({ count: '104000' });
 }, 120_000);
 
-test('a standby takes no writes, and a primary that is cut off serves only the past', async () => {
+test('a standby takes no writes, and a primary that is cut off serves nothing', async () => {
   const env = { ...PORT, KVSTORE_FAILOVER_PROMISE: '12s', KVSTORE_FAILOVER_WAIT: '15s' };
   const sites = await WitnessedRegions.start(directory.path, () => ({ env }));
   const primary = await sites.untilProtected();
@@ -156,11 +156,8 @@ test('a standby takes no writes, and a primary that is cut off serves only the p
   sites.cutWitness(primary);
   await eventually('it is fenced', async () => 'error' in (await atPrimary.call('Range', kv('a'))));
   const refusal = await atPrimary.call('Range', kv('a'));
-  expect(refusal).toMatchObject({ code: 14 });
-  for (const method of [...writes, 'Txn', 'LeaseLeases'])
+  for (const method of [...writes, 'Range', 'Txn', 'LeaseLeases'])
     expect(await atPrimary.call(method, request)).toMatchObject({ code: refusal['code'] });
-  // A read at a revision cannot be stale.
-  expect(await atPrimary.call('Range', request)).toMatchObject({ count: '1' });
   await eventually(
     'the standby serves',
     async () => 'header' in (await atStandby.call('Put', kv('b'))),

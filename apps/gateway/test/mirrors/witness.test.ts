@@ -84,6 +84,26 @@ test('a fenced primary begins no snapshot, although it serves reads at a revisio
   expect(reply).toMatchObject({ code: 'NOT_PRIMARY' });
 });
 
+test("a fenced primary answers only etcd's serializable reads", async () => {
+  const [east, west, witness] = await witnessedPair();
+  const { revision } = await east.call('PUT', 'keys/a', 'v');
+  west.cutOff();
+  for (const { harness } of [east, west]) witness.cutOff(harness);
+  await passTimeUntil(witness, async () => !(await east.isServing()));
+  const statusOf = async (method: string, request: object): Promise<number> => {
+    const url = `http://127.0.0.1:${east.harness.gateway.etcdPort}/v3/kv/${method}`;
+    return (await fetch(url, { method: 'POST', body: JSON.stringify(request) })).status;
+  };
+  const key = btoa('a');
+  expect({
+    range: await statusOf('range', { key }),
+    pastRange: await statusOf('range', { key, revision }),
+    txn: await statusOf('txn', { success: [{ request_range: { key } }] }),
+    compare: await statusOf('txn', { compare: [{ key, target: 'MOD', mod_revision: revision }] }),
+    serializable: await statusOf('range', { key, serializable: true }),
+  }).toEqual({ range: 503, pastRange: 503, txn: 503, compare: 503, serializable: 200 });
+});
+
 test('a fenced primary lets its edge become stale and reports no expiry, until it serves again', async () => {
   const [east, west, witness] = await witnessedPair();
   const edge = await MemoryRegion.start(east, { namespace: 'default', prefix: '' });

@@ -56,7 +56,7 @@ export function ifRegionIsCurrent<Result>(
   read: Promise<Result>,
 ): Promise<Result> {
   const { gateway, timeoutMs } = context;
-  const { mirror } = regionOf(context);
+  const { mirror, failover } = regionOf(context);
   if (mirror === undefined || mirror.link.edge !== undefined) return read;
   const roleQuery = gateway.client.query({ kind: 'mirror' }, LINEARIZABLE, timeoutMs);
   // The refusal below takes precedence over that of the read, because it speaks in etcd's terms.
@@ -64,8 +64,8 @@ export function ifRegionIsCurrent<Result>(
     const state = orThrow(answer).result;
     const whyNotCurrent =
       mirror.follower.whyUnusable(state) ?? (state.role === 'standby' ? STANDBY : undefined);
-    // Throws if there is a refusal.
-    orThrow(refusalFor(whyNotCurrent));
+    // The failover lease is checked here, because a Txn reads at a revision, which needs none.
+    orThrow(refusalFor(whyNotCurrent) ?? failover?.refusal);
     return read;
   });
 }
