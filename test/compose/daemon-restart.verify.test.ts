@@ -10,7 +10,7 @@ import { ENGINE_TEST_MS, until, usePrivateEngine } from './engine.ts';
 import { Project } from './project.ts';
 import { ComposeWriter } from './writer.ts';
 
-const engine = usePrivateEngine('daemon');
+const engine = usePrivateEngine();
 const control = (verb: string) =>
   promisify(execFile)(join(root, '.ci/engine'), [verb, engine.folder!]);
 

@@ -75,20 +75,14 @@ export function useEngine(): Engine {
     const isThere = PRIVATE_FOLDER !== undefined || spawnSync('docker', ['version']).status === 0;
     needs(isThere, 'a Docker engine');
   });
-  holdLock('daemon', '--shared');
+  holdLock();
   return new Engine();
 }
 
-/**
- * For a suite that must not run on a developer's engine. The suite gets exclusive use of what it
- * reserves: the daemon, which it may then stop, or the project, image tag and ports that
- * docker-compose.yml has by default.
- */
-export function usePrivateEngine(reserved: 'daemon' | 'default-names'): Engine {
+/** For a suite that must not run on a developer's engine, because it stops the daemon or uses the default names and ports. */
+export function usePrivateEngine(): Engine {
   beforeAll(() => needs(PRIVATE_FOLDER !== undefined, 'the private Docker engine (KV_ENGINE)'));
-  holdLock(reserved, '--exclusive');
-  if (reserved !== 'daemon') holdLock('daemon', '--shared');
-  return new Engine();
+  return useEngine();
 }
 
 /** A name for a project, a container, a volume or an image that nothing else has. */
@@ -105,12 +99,15 @@ export async function until(what: string, condition: () => Promise<boolean>): Pr
   }
 }
 
-/** The lock is released after the suite, or when the test process dies. */
-function holdLock(name: string, mode: '--shared' | '--exclusive'): void {
+/**
+ * One suite at a time uses the private engine: beside other clusters, containers miss their health checks.
+ * The lock is released after the suite, or when the test process dies.
+ */
+function holdLock(): void {
   if (PRIVATE_FOLDER === undefined) return;
   let holder: ChildProcessWithoutNullStreams | undefined;
   beforeAll(async () => {
-    holder = spawn('flock', [mode, join(PRIVATE_FOLDER, `${name}.lock`), '-c', 'echo; cat']);
+    holder = spawn('flock', [join(PRIVATE_FOLDER, 'suite.lock'), '-c', 'echo; cat']);
     await once(holder.stdout, 'readable');
     if (holder.stdout.read() === null) throw new Error(`KV_ENGINE: cannot lock ${PRIVATE_FOLDER}`);
   }, ENGINE_TEST_MS);

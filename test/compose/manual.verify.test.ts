@@ -8,7 +8,7 @@ import { KEYS, Project } from './project.ts';
 
 const TUTORIAL = 'docs/start/tutorial.md';
 
-const engine = usePrivateEngine('default-names');
+const engine = usePrivateEngine();
 let project: Project;
 
 beforeAll(() => {

@@ -59,7 +59,7 @@ export class Project {
     return project;
   }
 
-  /** Needs `usePrivateEngine('default-names')`. Has the files of `commit`, or else those of the working tree. */
+  /** Needs `usePrivateEngine()`. Has the files of `commit`, or else those of the working tree. */
   static withDefaultNames(engine: Engine, commit?: string): Project {
     if (commit !== undefined) {
       const isKnown = spawnSync('git', ['cat-file', '-e', commit], { cwd: root }).status === 0;

@@ -5,7 +5,7 @@ import { ENGINE_TEST_MS, until, usePrivateEngine } from './engine.ts';
 import { Project } from './project.ts';
 import { ComposeWriter } from './writer.ts';
 
-const engine = usePrivateEngine('default-names');
+const engine = usePrivateEngine();
 let project: Project | undefined;
 let writer: ComposeWriter | undefined;
 
