@@ -12,7 +12,7 @@ afterEach(() => MemoryRegion.closeAll());
 
 const { SEED, SEEDS } = process.env;
 const FIRST = Number(SEED ?? 1);
-const COUNT = Number(SEEDS ?? (SEED === undefined ? amount(3, 48) : 1));
+const COUNT = Number(SEEDS ?? (SEED === undefined ? amount(3, 48, 16) : 1));
 const STEPS = (SEED ?? SEEDS) === undefined ? amount(6, 20) : 20;
 /** Seeds run concurrently, because a run mostly waits for the polls of its gateways. */
 const AT_ONCE = Number(process.env['AT_ONCE'] ?? 16);

@@ -3,7 +3,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { Cluster, killLeftoverClusters } from '../support/cluster.ts';
+import { Cluster, killLeftoverClusters, LAYOUTS } from '../support/cluster.ts';
 import { replace, startReleased } from '../releases/upgrades/mixed-cluster.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { fillDisk, mountTmpfs } from '../support/host/tmpfs.ts';
@@ -60,7 +60,7 @@ test('a leader with a full disk hands over before a write fails, also with proce
 test('when all disks are full, the leader does not change, and writes resume when there is space', async () => {
   const nodes = ['node-1', 'node-2', 'node-3'];
   giveSmallDisks(...nodes);
-  const cluster = await Cluster.start({ dataDir: directory.path });
+  const cluster = await Cluster.start({ dataDir: directory.path, args: LAYOUTS.nodes });
   for (const node of nodes) await fillDisk(ballastOf(node));
   await eventually('writes are refused', async () => (await put(cluster, 'key')) === 503);
   const term = async () => (await cluster.status()).groups[0]?.term;

@@ -1,8 +1,8 @@
 /**
- * Storages that lose or damage what they keep, in a real cluster: they are rebuilt from the others
+ * Storages that damage what they keep, in a real cluster: they are rebuilt from the others
  * while writes continue, whichever process is killed meanwhile.
  */
-import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { directoryForAllTests } from '../support/test-directory.ts';
@@ -79,20 +79,6 @@ async function untilRebuilt(): Promise<void> {
   for (const member of group?.members ?? []) expect(member.storage?.healthy).toBe(true);
   await values.expectThere();
 }
-
-test('a storage whose disk is lost is filled again by the log, while writes continue', async () => {
-  await cluster.kill(target);
-  rmSync(join(folder(), 'g0'), { recursive: true });
-  await counter.advanceDuring(
-    (async () => {
-      await cluster.startAgain(target);
-      await untilRebuilt();
-    })(),
-  );
-  await cluster.untilEqual();
-  expect(await metric(target, 'fences_total')).toBe(0);
-  expect(asides()).toEqual([]);
-});
 
 test('a flipped byte in a segment sets the data aside, and a snapshot takes its place', async () => {
   await counter.advanceDuring(

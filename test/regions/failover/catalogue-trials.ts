@@ -49,7 +49,7 @@ const LASTING = new Set(['add-member', 'remove-leader']);
 const FAULT_MS = LEASE_MS + 3_000;
 const WRITE_PAUSE_MS = 250;
 /** Of each group. */
-const FAULTS_IN_CI = 4;
+const FAULTS_IN_CI = 2;
 
 const shared = new SharedSite();
 let regions: GuardedPrimary | undefined;

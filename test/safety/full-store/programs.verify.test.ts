@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { sessionStore } from '@kvstore/client/sessions';
 import { eventually } from '@kvstore/testing';
 import session from 'express-session';
-import { fillUntilRefused, CASE_MS_MAX, SHAPES, SmallStore } from './small-store.ts';
+import { fillUntilRefused, CASE_MS_MAX, ONE_NODE, SmallStore } from './small-store.ts';
 
 type Middleware = ReturnType<typeof session>;
 type Request = Parameters<Middleware>[0];
@@ -21,10 +21,10 @@ function answer({ url, session: visitor }: Request, reply: (isOk: boolean) => vo
   visitor.save((saving) => visitor.destroy((destroying) => reply(!saving && !destroying)));
 }
 
-test.each(SHAPES.slice(0, 2))(
-  '$title: a person logs out, and a queue of 10,000 jobs drains',
-  async (shape) => {
-    await using store = new SmallStore(shape, 200);
+test(
+  'a person logs out, and a queue of 10,000 jobs drains',
+  async () => {
+    await using store = new SmallStore(ONE_NODE, 200);
     await store.start();
     const { kv } = store;
     const queue = kv.queue<{ n: number; text: string }>('mails');

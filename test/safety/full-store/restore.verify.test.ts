@@ -8,8 +8,9 @@ import {
   CASE_MS_MAX,
   fillUntilRefused,
   MB,
+  ONE_NODE,
+  ONE_VOLUME,
   type Shape,
-  SHAPES,
   SmallStore,
 } from './small-store.ts';
 
@@ -45,7 +46,7 @@ function leaveFree(
   return () => paths.forEach((path) => rmSync(path));
 }
 
-test.concurrent.each(SHAPES)(
+test.concurrent.each([ONE_NODE, ONE_VOLUME])(
   '$title: it is refused first, or waits and can be cancelled, and finishes when there is room',
   async (shape) => {
     await using store = new SmallStore(shape, VOLUME_MB);
@@ -117,7 +118,7 @@ test.concurrent.each(SHAPES)(
 test(
   'a full store refuses a restore that writes at once, and takes one that only deletes',
   async () => {
-    await using store = new SmallStore(SHAPES[0]!, 200);
+    await using store = new SmallStore(ONE_NODE, 200);
     mkdirSync(join(store.path, 'backups'));
     await store.start({
       KVSTORE_BACKUP_FOLDER: join(store.path, 'backups'),

@@ -19,11 +19,9 @@ export interface Shape {
   readonly isShared: boolean;
 }
 
-export const SHAPES: readonly Shape[] = [
-  { title: 'one node', nodes: 1, isShared: false },
-  { title: 'three nodes', nodes: 3, isShared: false },
-  { title: 'one volume', nodes: 3, isShared: true },
-];
+export const ONE_NODE: Shape = { title: 'one node', nodes: 1, isShared: false };
+export const THREE_NODES: Shape = { title: 'three nodes', nodes: 3, isShared: false };
+export const ONE_VOLUME: Shape = { title: 'one volume', nodes: 3, isShared: true };
 /** The removal of an index takes several compactions, which are two minutes apart. */
 export const CASE_MS_MAX = 24 * 60_000;
 export const MB = 1024 ** 2;
