@@ -9,7 +9,7 @@ const SLOWEST = [
   'test/releases/stored-data',
   'test/chaos/model/model',
   'test/sim/*',
-  'test/{safety/full-store/{own-work,index-build,copies},signals/table,cluster/founding/founding,chaos/model/mutants/gate}',
+  'test/{safety/full-store/{own-work,index-build,copies},signals/table-*,cluster/founding/founding,chaos/model/mutants/gate}',
   'test/{deploy/helm,deploy/*operator*,resources/**,regions/failover/*}',
   'test/{package/package,backups/restore,data/changes/watches}',
   'test/{backups/backup-damage,access/encryption/encryption,interfaces/interfaces-*,cluster/members/second-store}',

@@ -1,4 +1,4 @@
-/** Every line of docs/reference/signals.md, with the installed package. `SIGNALS_LOG=FILE` records the seconds until red. */
+/** Tries lines of docs/reference/signals.md, with the installed package. `SIGNALS_LOG=FILE` records the seconds until red. */
 import { appendFileSync } from 'node:fs';
 import { needs, needsLinux, someInCi } from '@kvstore/testing';
 import { promtool } from '../alerts/rules.ts';
@@ -6,14 +6,27 @@ import { faults } from '../faults/catalogue.ts';
 import { type Fault, targetOf } from '../faults/fault.ts';
 import { groupedBySetup, SharedSite } from '../faults/shared-site.ts';
 import { installedPackage } from '../support/installed-package.ts';
+import type { Subject } from './line.ts';
+import { clocks } from './lines/clocks.ts';
+import { disks } from './lines/disks.ts';
+import { members } from './lines/members.ts';
+import { names } from './lines/names.ts';
 import { subjects } from './table.ts';
 import { tryLine } from './trial.ts';
 
-const shared = new SharedSite();
+const OF_MACHINES: ReadonlySet<Subject> = new Set([members, disks, clocks, names]);
 
-afterAll(() => shared.stop());
+/** Declares the tests of one part of the table. Each part has a file, so that they run side by side. */
+export function testTable(part: 'machines' | 'dependencies'): void {
+  const shared = new SharedSite();
+  afterAll(() => shared.stop());
+  for (const subject of subjects) {
+    if (part === (OF_MACHINES.has(subject) ? 'machines' : 'dependencies'))
+      testSubject(subject, shared);
+  }
+}
 
-for (const { title, lines } of subjects) {
+function testSubject({ title, lines }: Subject, shared: SharedSite): void {
   const runs = lines.flatMap((line) => {
     const fault = faults.find(({ name }) => name === line.fault) as Fault;
     return line.clusters.map((flags) => ({ line, fault, setup: { flags, needs: fault.needs } }));
