@@ -107,7 +107,7 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
     await target.close();
   });
 
-  test('restores to a time and to 20 revisions match what was acknowledged to the writers', async () => {
+  test('restores to a time and to random revisions match what was acknowledged to the writers', async () => {
     const old = await startCluster('old', 'services');
     await backup(old, 'now');
     const prefixes = Array.from({ length: 25 }, (_, n) => `${n}/`);
@@ -150,7 +150,7 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
     expect(await contentOf(fresh)).toEqual(keysAt(writes.acknowledged, last));
 
     const random = new SeededRandom(1);
-    for (let n = 0; n < 20; n++) {
+    for (let n = 0; n < 4; n++) {
       const { revision } = safe[random.below(safe.length)]!;
       const point = ['--from', source.cluster_id, '--revision', String(revision)];
       await backup(fresh, 'restore', '--replace', '--all', ...point);

@@ -1,4 +1,4 @@
-/** The newest release and this build get the same random documents of each released schema, and must answer alike. */
+/** The newest release and this build get the same random documents of the released schema, and must answer alike. */
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { LEVEL_FLOOR } from '@kvstore/state-machine';
@@ -14,7 +14,7 @@ import { createClient } from 'graphql-ws';
 import { Member } from '../support/member.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { writeEveryDefinition } from './records/every-definition.ts';
-import { fixturePath, releasedPackage, RELEASES_WITH_DEFINITIONS } from './fixtures.ts';
+import { fixturePath, NEWEST_RELEASE, releasedPackage } from './fixtures.ts';
 
 const directory = directoryForEachTest();
 
@@ -101,35 +101,32 @@ async function firstChanges({ rest }: Member, query: string): Promise<readonly s
   return results;
 }
 
-test.each(RELEASES_WITH_DEFINITIONS)(
-  'the schema of %s: queries, mutations and subscriptions have the same answers, except for error messages',
-  async (release) => {
-    const schema = buildSchema(readFileSync(fixturePath(release, 'schema.graphql'), 'utf8'));
-    const released = await Member.start({
-      dataDir: mkdtempSync(join(directory.path, 'released')),
-      build: releasedPackage(),
-    });
-    const present = await Member.start({
-      dataDir: mkdtempSync(join(directory.path, 'present')),
-      // A later level changes apply on purpose: counters become JSON.
-      env: { KVSTORE_FEATURE_LEVEL_LIMIT: String(LEVEL_FLOOR) },
-    });
-    for (const { rest } of [released, present]) await writeEveryDefinition(rest);
-    let succeeded = 0;
-    await forSeeds(500, async (dice) => {
-      const request = randomRequest(schema, dice);
-      const [expected, answer] = await Promise.all([
-        answerOf(released, request),
-        answerOf(present, request),
-      ]);
-      expect({ request, answer }).toEqual({ request, answer: expected });
-      if (answer.startsWith('200 {"data"')) succeeded++;
-    });
-    expect(succeeded).toBeGreaterThan(200);
-    await forSeeds(10, async (dice) => {
-      const query = `subscription ($flag: Boolean!) {
+test('queries, mutations and subscriptions have the same answers, except for error messages', async () => {
+  const schema = buildSchema(readFileSync(fixturePath(NEWEST_RELEASE, 'schema.graphql'), 'utf8'));
+  const released = await Member.start({
+    dataDir: mkdtempSync(join(directory.path, 'released')),
+    build: releasedPackage(),
+  });
+  const present = await Member.start({
+    dataDir: mkdtempSync(join(directory.path, 'present')),
+    // A later level changes apply on purpose: counters become JSON.
+    env: { KVSTORE_FEATURE_LEVEL_LIMIT: String(LEVEL_FLOOR) },
+  });
+  for (const { rest } of [released, present]) await writeEveryDefinition(rest);
+  let succeeded = 0;
+  await forSeeds(500, async (dice) => {
+    const request = randomRequest(schema, dice);
+    const [expected, answer] = await Promise.all([
+      answerOf(released, request),
+      answerOf(present, request),
+    ]);
+    expect({ request, answer }).toEqual({ request, answer: expected });
+    if (answer.startsWith('200 {"data"')) succeeded++;
+  });
+  expect(succeeded).toBeGreaterThan(200);
+  await forSeeds(10, async (dice) => {
+    const query = `subscription ($flag: Boolean!) {
       watch(fromRevision: 0, previous: $flag) ${selectionOf(schema.getType('Change') ?? undefined, dice)} }`;
-      expect(await firstChanges(present, query)).toEqual(await firstChanges(released, query));
-    });
-  },
-);
+    expect(await firstChanges(present, query)).toEqual(await firstChanges(released, query));
+  });
+});

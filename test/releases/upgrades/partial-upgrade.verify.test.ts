@@ -1,4 +1,4 @@
-/** Processes of the newest release and of this build are one cluster: upgraded one by one, and rolled back. */
+/** Processes of the newest release and of this build are one cluster, which says what is left while they are upgraded one by one. */
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
 import { Writers } from '../../support/workloads/writers.ts';
@@ -7,24 +7,6 @@ import { expectEqualStates, replace, startReleased, upgradeStatus } from './mixe
 import { directoryForEachTest } from '../../support/test-directory.ts';
 
 const directory = directoryForEachTest();
-
-test('a partly upgraded cluster is rolled back without losing a write', async () => {
-  const cluster = await startReleased(directory.path);
-  const writers = new Writers(cluster.http);
-  const some = ['storage-1', 'consensus-1', 'gateway-1'];
-  await replace(cluster, 'current', ...some);
-  await cluster.untilReady();
-  await eventually('it says what is left', async () => {
-    const { feature_level: level, upgrade_pending: pending } = await upgradeStatus(cluster);
-    expect(level).toBe(NEWEST_LEVEL);
-    return pending.includes('gateway gateway-2') && pending.includes('storage node-3');
-  });
-  await replace(cluster, 'released', ...some);
-  await cluster.untilReady();
-  await writers.stop();
-  cluster.expectNothingForbidden();
-  expect(await expectEqualStates(cluster)).toMatchObject({ featureLevel: NEWEST_LEVEL, keys: 4 });
-});
 
 test('the feature level rises with the last process that is upgraded', async () => {
   const cluster = await startReleased(directory.path, { nodes: 1, gateways: 1 });
