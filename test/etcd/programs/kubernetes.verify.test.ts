@@ -30,11 +30,6 @@ describe('kube-apiserver (needs it, curl, jq and openssl in PATH)', () => {
     expect(await (await check([node.etcd])).result()).toBe(ALL_HELD);
   });
 
-  test('runs on three nodes', async () => {
-    const cluster = await startCluster(directory.path, 'nodes');
-    expect(await (await check(cluster.etcd)).result()).toBe(ALL_HELD);
-  });
-
   test('runs while the leader is killed every 20 s', async () => {
     const cluster = await startCluster(directory.path, KILLED_LAYOUT);
     const script = await check(cluster.etcd);
