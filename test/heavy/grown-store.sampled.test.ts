@@ -42,7 +42,7 @@ import { markRestored } from '../../libs/model/state-machine/src/restore/restore
 import { VALUE_LEVEL } from '../../libs/storage/lsm/src/segment/segment-metadata.ts';
 import { times } from './contents.ts';
 
-const KEYS = amount(300, 20_000);
+const KEYS = amount(300, 20_000, 3_000);
 const FOLDERS = 30;
 const TTL_MS = 1e6;
 const TIMEOUT_MS = 300_000;

@@ -29,10 +29,23 @@ const STORES = [
   ['the layout services', () => stage.cluster(512, 'services', supervisor), Limits.valueBytesMax],
 ] as const;
 
+type StoreName = (typeof STORES)[number][0];
+
+/**
+ * CI plays each case on one store: the one named here, or else the node in 512 MiB. A cluster does the
+ * work of a case three times, so each layout gets one case.
+ */
+const STORE_IN_CI: Readonly<Record<string, StoreName>> = {
+  'transactions: the largest one that replaces a folder': 'one node in 256 MiB',
+  'previous values: a range delete of text': 'one node in 256 MiB',
+  'input: 32 concurrent puts of 300 KB': 'one node in 256 MiB',
+  'previous values: three watchers on the etcd port': 'the layout nodes',
+  'answers: two GraphQL reads of zero bytes': 'the layout services',
+} satisfies Partial<Record<keyof typeof KNOWN_CASES, StoreName>>;
+
 describe.each(STORES)('%s', (store, start, valueBytesMax) => {
-  // CI plays each case on one of the stores.
-  const isPlayed = (_case: unknown, n: number) =>
-    !IS_CI || STORES[n % STORES.length]?.[0] === store;
+  const isPlayed = ([title]: readonly [string, unknown]) =>
+    !IS_CI || (STORE_IN_CI[title] ?? 'one node in 512 MiB') === store;
 
   test.each(Object.entries(KNOWN_CASES).filter(isPlayed))(
     'survives %s',

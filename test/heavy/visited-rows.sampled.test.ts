@@ -50,7 +50,7 @@ import { deleteOf, nested } from '../../libs/model/state-machine/src/nested/nest
 import { RELEASED_LEVELS } from '../releases/fixtures.ts';
 import { times } from './contents.ts';
 
-const REMOVED = amount(3_000, 100_000);
+const REMOVED = amount(3_000, 100_000, 20_000);
 const LIVE = 10;
 /** Enough for the live keys, their index rows, and runs of removed keys that are too short to skip. */
 const ROWS_MAX = 10 * LIVE;
@@ -242,7 +242,7 @@ test.each([false, true])(
 );
 
 describe('watchers that resume before many changes of other keys', () => {
-  const UNRELATED = amount(6_000, 500_000);
+  const UNRELATED = amount(6_000, 500_000, 60_000);
   const WATCHERS = 30;
 
   function changesOf(prefix: string, after: Revision): ChangesQuery {

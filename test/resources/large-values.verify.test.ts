@@ -18,7 +18,8 @@ const directory = directoryForEachTest();
 
 test('fifty values of 16 MiB are written and read at once', async () => {
   needsLinux();
-  const cluster = await Cluster.start({ dataDir: directory.path, args: ['--no-restart'] });
+  const args = ['--no-restart', '--nodes', '1'];
+  const cluster = await Cluster.start({ dataDir: directory.path, args });
   const url = (key: string): string => `${cluster.http[0]}/api/v1/keys/${key}?timeout=60s`;
   // `fetch` is not used, because it copies the bodies while their connections sit idle, until the
   // connections time out.

@@ -94,11 +94,7 @@ async function expectAll(stream: IncomingMessage): Promise<void> {
   expect(next).toBe(KEYS);
 }
 
-test('a million keys are streamed in bounded memory, each once and in order', async () => {
-  await inBoundedMemory(async () => expectAll(await open()));
-}, 600_000);
-
-test('a stalled reader holds back the storage, and gets the rest later', async () => {
+test('a stalled reader holds back the storage, and then gets each key once and in order', async () => {
   await inBoundedMemory(async () => {
     const before = bytesReadByGateway();
     const stream = await open();

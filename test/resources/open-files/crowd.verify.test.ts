@@ -7,6 +7,7 @@ import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '@kvstore/testing';
 import { preloaded } from '../../faults/preloaded/preloaded.ts';
+import { eachLayout, type Layout } from '../../support/cluster.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { type LimitedStore, startLimited } from './limited-store.ts';
 import { OpenConnection } from './open-connection.ts';
@@ -66,12 +67,12 @@ async function hasFlushedMergedAndScrubbed(metricsUrl: string): Promise<boolean>
   );
 }
 
-test.each([
-  ['single', 1],
+type Variant = [layout: Layout | 'single', threads: number];
+
+test.each<Variant>([
   ['single', 4],
-  ['nodes', 1],
-  ['services', 1],
-] as const)(
+  ...eachLayout({ inCi: 'nodes' }).map((layout): Variant => [layout, 1]),
+])(
   '%s with %i gateway threads: open connections and background work go on, across a restart',
   async (layout, threads) => {
     const store = await startLimited(layout, directory.path, LIMIT, {

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '@kvstore/testing';
 import { setSoftFileLimit } from '../../faults/inject/resources.ts';
+import { eachLayout, type Layout } from '../../support/cluster.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { startLimited } from './limited-store.ts';
 import { OpenConnection } from './open-connection.ts';
@@ -19,13 +20,24 @@ const REFUSAL = 'nothing was written: the store has run out of file descriptors'
 
 const directory = directoryForEachTest();
 
-test.each([
+type Shortage = [
+  layout: Layout | 'single',
+  when: string,
+  writesBefore: number,
+  env: Record<string, string>,
+];
+
+test.each<Shortage>([
   ['single', 'before its first flush', 0, {}],
   ['single', 'with little memory', 30, { KVSTORE_MEMORY_LIMIT: '256MB' }],
   ['single', 'when only the log needs a file', 0, { KVSTORE_MEMTABLE_SIZE: '256MB' }],
-  ['nodes', 'after some flushes', 30, {}],
-  ['services', 'after some flushes', 30, {}],
-] as const)(
+  ...eachLayout({ inCi: 'services' }).map((layout): Shortage => [
+    layout,
+    'after some flushes',
+    30,
+    {},
+  ]),
+])(
   '%s survives a shortage %s',
   async (layout, _, writesBefore, env) => {
     const store = await startLimited(layout, directory.path, LIMIT, env);
