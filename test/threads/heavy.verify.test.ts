@@ -5,11 +5,13 @@ import { KNOWN_CASES } from '../heavy/known-cases.ts';
 import { Stage } from '../heavy/stage.ts';
 
 const LIMIT_MIB = 2_048;
+/** The work of indexes is in the storage, whatever the number of gateway threads. */
+const CASES = Object.entries(KNOWN_CASES).filter(([title]) => !title.startsWith('indexes:'));
 const stage = new Stage();
 
 afterEach(() => stage.clear());
 
-test.each(someInCi(Object.entries(KNOWN_CASES), 4))('a node survives %s', async (_title, play) => {
+test.each(someInCi(CASES, 4))('a node survives %s', async (_title, play) => {
   const trial = stage.trial(await stage.node(LIMIT_MIB, { env: { KVSTORE_GATEWAY_THREADS: '4' } }));
   await play(trial, Limits.valueBytesMax);
   await trial.killAndRestart();

@@ -12,7 +12,7 @@ import { type Call, RandomCalls, REFUSED_TAG } from './random-calls.ts';
 
 const CALLS = 400;
 const first = runSeed();
-const seeds = Array.from({ length: amount(1, 8) }, (_, i) => first + i);
+const seeds = Array.from({ length: amount(1, 8, 3) }, (_, i) => first + i);
 const store = storeForTests('npm start');
 
 async function outcomeOf({ name, result, expected }: Call, at: number) {
