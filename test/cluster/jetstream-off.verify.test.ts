@@ -2,14 +2,14 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { Cluster } from '../support/cluster.ts';
+import { Cluster, eachLayout } from '../support/cluster.ts';
 import { fillDisk, mountTmpfs } from '../support/host/tmpfs.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const WAIT_MS = 120_000;
 const directory = directoryForEachTest();
 
-test.each(['nodes', 'services'])(
+test.each(eachLayout({ inCi: 'nodes' }))(
   'in the layout %s, the status and the metric of the alert report it until the restart',
   async (layout) => {
     const dataDir = join(directory.path, 'data');

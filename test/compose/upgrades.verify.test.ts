@@ -1,6 +1,10 @@
 /** Clusters that the Compose files of the newest release have started, upgraded to this checkout while a client writes. */
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { promisify } from 'node:util';
 import { NEWEST_RELEASE } from '../releases/fixtures.ts';
+import { root } from '../support/member.ts';
 import { ENGINE_TEST_MS, until, usePrivateEngine } from './engine.ts';
 import { Project } from './project.ts';
 import { ComposeWriter } from './writer.ts';
@@ -39,6 +43,13 @@ async function expectUpgraded(cluster: Project, client: ComposeWriter): Promise<
   });
 }
 
+/** As at a reboot. The daemon starts the containers again in arbitrary order. */
+async function restartDaemon(): Promise<void> {
+  for (const verb of ['stop', 'up']) {
+    await promisify(execFile)(join(root, '.ci/engine'), [verb, engine.folder!]);
+  }
+}
+
 /** Returns the events of the project's servers stopping and becoming healthy during `action`. */
 async function eventsDuring(action: () => Promise<unknown>): Promise<readonly string[]> {
   const format = '--format={{.Action}} {{index .Actor.Attributes "com.docker.compose.service"}}';
@@ -74,12 +85,22 @@ async function eventsDuring(action: () => Promise<unknown>): Promise<readonly st
 }
 
 test(
-  '`git pull && docker compose up` upgrades the cluster, and loses no write',
+  '`git pull && docker compose up` upgrades the cluster, which comes back by itself after a restart of the daemon, and loses no write',
   async () => {
     const { cluster, client } = await startRelease();
     cluster.pull();
     await cluster.up();
     await expectUpgraded(cluster, client);
+
+    await restartDaemon();
+    await client.untilWritten();
+    expect(await client.lostKeys()).toEqual([]);
+    await until('all services are healthy', async () => {
+      const containers = Object.values(await cluster.containers());
+      return containers.every(
+        ({ Service, Health }) => Service === 'secrets' || Health === 'healthy',
+      );
+    });
   },
   ENGINE_TEST_MS,
 );

@@ -5,7 +5,7 @@
  * `SEED=N` chooses other lives. A failure prints its steps in the form of the fixed lives below.
  */
 import { SeededRandom } from '@kvstore/std';
-import { amount, longTest } from '@kvstore/testing';
+import { amount, longTest, someInCi } from '@kvstore/testing';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { ClusterModel, type Place } from './cluster-model.ts';
 import { Machine } from './machine.ts';
@@ -86,11 +86,10 @@ test.each<[WayName, string]>([
   ['start with init', `${ALL_DOWN}, init 1, start 2, init 1, start 3`],
 ])('%s: %s', (way, life) => live(way, new SeededRandom(SEED), fixed(life)), LIFE_MS);
 
+// `members/second-store` has the fixed lives of a node with one founder.
 longTest().each<[WayName, string]>([
   ['start and join', 'loseDisk 1, start 1, rejoin 1, loseDisk 2, start 2, loseDisk 3, start 3'],
   ['start and join', `${ALL_DOWN}, start 2, start 3, kill 1, start 1`],
-  ['node with one founder', `${ALL_DOWN}, start 2, start 3`],
-  ['node with one founder', 'loseDisk 1, remove 1, start 1'],
   ['node with init', `${ALL_DOWN}, init 1, start 2, init 1`],
 ])('%s: %s', (way, life) => live(way, new SeededRandom(SEED), fixed(life)), LIFE_MS);
 
@@ -101,7 +100,7 @@ const lives = (Object.keys(WAYS) as WayName[]).flatMap((way, i) =>
   ),
 );
 
-longTest().each(lives)(
+longTest().each(someInCi(lives, 2))(
   '%s: random life %d',
   (way, seed) => {
     const random = new SeededRandom(seed);
