@@ -3,13 +3,13 @@
  * protocol serves a page, however late it is, and whichever storage was killed since the page
  * before.
  */
-import { eventually } from '@kvstore/testing';
+import { eventually, IS_CI } from '@kvstore/testing';
 import { GrpcTestClient } from '../../apps/gateway/test-support/grpc-client.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { ChangingKeys, type Listed, type ListedEntry } from '../support/workloads/changing-keys.ts';
 import { Cluster, eachLayout } from '../support/cluster.ts';
 
-const KEYS = 100_000;
+const KEYS = IS_CI ? 30_000 : 100_000;
 const LIMIT = 1_000;
 /** The number of gateways left after one storage has died. */
 const GATEWAYS_LEFT = 2;

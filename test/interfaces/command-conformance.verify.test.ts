@@ -1,6 +1,6 @@
 /**
- * Runs the API conformance cases through `kvstore call`, so that a script gets the same answers as
- * the other protocols.
+ * Runs the first conformance case of each operation through `kvstore call`, so that a script gets the same answers as
+ * the other protocols. The command passes a request to the client, for which `conformance.test.ts` runs all cases.
  */
 import 'reflect-metadata';
 import { spawn } from 'node:child_process';
@@ -48,9 +48,10 @@ class CommandDriver implements Driver {
   }
 }
 
-const cases = coveredOperations.flatMap((operation) =>
-  Object.entries(operation.cases).map(([name, steps]) => ({ operation, name, steps })),
-);
+const cases = coveredOperations.map((operation) => {
+  const [name, steps] = Object.entries(operation.cases)[0]!;
+  return { operation, name, steps };
+});
 
 test.each(cases.map((each) => [each.operation.method, each.name, each] as const))(
   '%s: %s',

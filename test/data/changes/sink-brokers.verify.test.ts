@@ -8,16 +8,16 @@ import { directoryForEachTest } from '../../support/test-directory.ts';
 const LONG_MS = 900_000;
 const directory = directoryForEachTest();
 
-describe.each(eachLayout({ inCi: 'services' }))('in the layout %s', (layout) => {
-  test(
-    'JetStream gets every change, first deliveries in order',
-    async () => expectEveryChangeDespiteKills(directory.path, layout, await jetstreamReceiver()),
-    LONG_MS,
-  );
+test.each(eachLayout({ inCi: 'services' }))(
+  'in the layout %s JetStream gets every change, first deliveries in order',
+  async (layout) =>
+    expectEveryChangeDespiteKills(directory.path, layout, await jetstreamReceiver()),
+  LONG_MS,
+);
 
-  (hasKcat ? test : test.skip)(
-    'the mock of Kafka gets every change, first deliveries in order (kcat in PATH)',
-    async () => expectEveryChangeDespiteKills(directory.path, layout, await kafkaReceiver()),
-    LONG_MS,
-  );
-});
+// A destination does not depend on the layout, and JetStream runs in both.
+(hasKcat ? test : test.skip)(
+  'the mock of Kafka gets every change, first deliveries in order (kcat in PATH)',
+  async () => expectEveryChangeDespiteKills(directory.path, 'nodes', await kafkaReceiver()),
+  LONG_MS,
+);
