@@ -93,7 +93,8 @@ test('start, restore and recover', async () => {
 longTest()('a cluster, also in a folder of an earlier version', async () => {
   mkdirSync(pathOf('backups'));
   const env = { KVSTORE_BACKUP_FOLDER: pathOf('backups') };
-  const options = { dataDir: pathOf('data'), env, args: ['--layout', 'services', '--tls'] };
+  const args = ['--layout', 'services', '--nodes', '1', '--tls'];
+  const options = { dataDir: pathOf('data'), env, args };
   await (await Cluster.start(options)).stop();
   expect(addedFiles()).toEqual([]);
   git('clean', '-fx', 'data/.gitignore');

@@ -88,7 +88,7 @@ function disturb(model: Model, dice: Dice): void {
 
 test('three operators that stall and crash keep the invariants under faults and spec changes, and converge', async () => {
   const kinds = new Set<string>();
-  await forSeeds(amount(40, 1_500), async (dice) => {
+  await forSeeds(amount(40, 1_500, 400), async (dice) => {
     const model = await clusterOf(3);
     const operators = [0, 1, 2].map(() => ({ process: new SteppedOperator(model), wakeAt: 0 }));
     const calm = dice.pick([10, 40, 150]);

@@ -183,7 +183,7 @@ withVault(
   TEST_MS,
 );
 
-withVault.each(eachLayout({ inCi: 'services' }))(
+withVault.each(eachLayout({ inCi: 'nodes' }))(
   'data keys that Vault no longer decrypts raise the alarm until a reseal (layout %s)',
   async (layout) => {
     const vault = await startVault();

@@ -22,7 +22,7 @@ type Line = { readonly step: Step; readonly ifFound: boolean | undefined };
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f'];
 const VALUES = ['', 'text', 7, null, { list: [1] }, Uint8Array.of(0xff)];
 const LARGE = 'v'.repeat(400_000);
-const SEEDS = Array.from({ length: amount(1, 20) }, (_, n) => n + 1);
+const SEEDS = Array.from({ length: amount(1, 20, 5) }, (_, n) => n + 1);
 const PROGRAMS = 15;
 const UNKNOWN_LEASE = 987_654_321;
 /** More keys than the log entries of all programs remove. */

@@ -66,7 +66,7 @@ async function fill(dice: Dice, prefix: string): Promise<readonly (readonly [str
 const sum = (values: readonly number[]): number => values.reduce((all, each) => all + each, 0);
 
 test('usage equals the sizes of one revision, however it is cut into slices and pages', () =>
-  forSeeds(amount(4, 150), async (dice) => {
+  forSeeds(amount(4, 150, 40), async (dice) => {
     const [prefix, delimiter] = [dice.pick(['', '', 'a', 'a/']), dice.pick(['/', '/', '::', ''])];
     const limit = dice.pick([1, 5, 1_000]);
     const entries = await fill(dice, prefix);
@@ -89,7 +89,7 @@ test('usage equals the sizes of one revision, however it is cut into slices and 
   }));
 
 test('an aggregate counts every key of one revision once: in its group, or as skipped', () =>
-  forSeeds(amount(3, 150), async (dice) => {
+  forSeeds(amount(3, 150, 40), async (dice) => {
     const prefix = dice.pick(['', '', 'a']);
     const entries = await fill(dice, prefix);
     const counted = entries.flatMap(([, [, it]]) => (typeof it === 'string' ? [] : [it]));

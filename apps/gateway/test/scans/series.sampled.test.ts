@@ -97,7 +97,7 @@ async function readPages(
 }
 
 test('reads equal the appends that are live, with late samples, equal times, retries and deletions', () =>
-  forSeeds(amount(2, 60), async (dice) => {
+  forSeeds(amount(2, 60, 20), async (dice) => {
     gateway.client.clear();
     const series = harness.kv.series('s');
     const appends: Append[] = [];
@@ -217,7 +217,7 @@ test('an append under a schema or an index is refused in terms of the series', a
 });
 
 test('a block that was changed or moved is named, and other times stay readable', () =>
-  forSeeds(amount(10, 500), async (dice) => {
+  forSeeds(amount(10, 500, 150), async (dice) => {
     gateway.client.clear();
     const { kv } = harness;
     const series = kv.series('s');

@@ -53,7 +53,7 @@ async function watch(protocol: Protocol, request: Request) {
 
 test('at every revision, the view of a live query equals its query', async () => {
   const counts = { left: 0, delete: 0, expire: 0 };
-  await forSeeds(amount(1, 10), async (dice) => {
+  await forSeeds(amount(1, 10, 4), async (dice) => {
     gateway.client.clear();
     const isSliced = dice.oneIn(2);
     gateway.client.isTimeUp = () => isSliced;
