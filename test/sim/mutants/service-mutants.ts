@@ -7,7 +7,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'time is the local clock instead of log time',
     edits: [
       {
-        file: 'libs/storage/replica/src/replica.ts',
+        file: 'libs/storage/replica/src/applied-state.ts',
         find: 'this.#applier.apply(entry, content)',
         replace: 'this.#applier.apply(entry, content, this.#options.clock.wallMs())',
       },
@@ -147,7 +147,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'libs/storage/replica/src/replica.ts',
-        find: 'this.#catchUp.ensureAppliedUpTo(announcement.commitIndex);',
+        find: 'this.#intake.catchUp.ensureAppliedUpTo(announcement.commitIndex);',
         replace: '',
       },
     ],
@@ -157,7 +157,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'an entry behind a gap is applied',
     edits: [
       {
-        file: 'libs/storage/replica/src/replica.ts',
+        file: 'libs/storage/replica/src/entry-intake.ts',
         find: 'if (live.entry.index === applied.index + 1 && this.#isReadyFor(live.entry)) {',
         replace: 'if (live.entry.index > applied.index && this.#isReadyFor(live.entry)) {',
       },

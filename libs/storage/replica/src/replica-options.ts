@@ -1,4 +1,4 @@
-/** The parts that a replica is built from, and the notices that it sends to its process. */
+/** The parts that a replica is built from, and the counters and notices that its process gets. */
 import type { FrameSecret, Lanes } from '@kvstore/contract';
 import type { ApplyFeature } from '@kvstore/state-machine';
 import type { ApplyProgress, Clock, LogIndex, NodeId, Timers } from '@kvstore/std';
@@ -88,3 +88,20 @@ export type ReplicaNotice =
   | { readonly kind: 'read-failed'; readonly error: unknown }
   /** The storage serves again after a fence. */
   | { readonly kind: 'rebuilt'; readonly index: LogIndex };
+
+export interface ReplicaCounters {
+  entriesApplied: number;
+  slowEntries: number;
+  batchesApplied: number;
+  /** Total work units of the applied entries. */
+  work: number;
+  /**
+   * Commands applied within a minute of their timestamp. This measures the current load and
+   * excludes replay.
+   */
+  recentCommands: number;
+  /** Entries that were not applied because they did not continue the chain. */
+  entriesRefused: number;
+  /** Number of times this replica fenced itself. */
+  fences: number;
+}
