@@ -207,9 +207,9 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'who rests with a leader is not woken by those who miss it',
     edits: [
       {
-        file: 'libs/consensus/sequencer/src/sequencer.ts',
-        find: '    this.#ticker.wake();\n    if (this.#reads.add(',
-        replace: '    if (this.#reads.add(',
+        file: 'libs/consensus/sequencer/src/reads/read-requests.ts',
+        find: 'ticker.wake();',
+        replace: '',
       },
     ],
   },

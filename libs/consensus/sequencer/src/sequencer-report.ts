@@ -159,3 +159,21 @@ export type SequencerNotice =
    * discarded its log, and continues from the leader's base at `index`.
    */
   | { readonly kind: 'base-installed'; readonly index: LogIndex };
+
+export function newCounters(): SequencerCounters {
+  return {
+    electionsWon: 0,
+    entriesCommitted: 0,
+    batchesProposed: 0,
+    proposalsRefused: 0,
+    readIndexRequests: 0,
+    pullsServed: 0,
+    reconnects: 0,
+    resignations: 0,
+    logCuts: 0,
+    readersOvertaken: 0,
+    basesInstalled: 0,
+    logRepairs: 0,
+    clockJumps: 0,
+  };
+}

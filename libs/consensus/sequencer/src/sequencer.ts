@@ -1,22 +1,11 @@
 /**
  * The sequencer drives the Raft core of one group on one node. It proposes the batches of gateways
- * (`proposer.ts`), and executes the core's effects in order. When an entry is committed, the leader
- * broadcasts it to the storages and answers the gateways. A follower with a storage in its process
- * may instead get a commit notice, and then feeds that storage from its own log. Storages pull the
- * entries that they missed. All frames go through `wire.ts`.
+ * (`proposer.ts`), and executes the core's effects in order. All frames go through `wire.ts`.
  *
- * The sequencer also answers read-index and membership requests, compacts the log, offers the
- * committed log to the archiver, and drives the `Monitors`, which report faults.
- *
- * Terms
- *   - beacon: a storage's report of its state.
- *   - pull: a request for committed entries. Two special forms are reports: a storage's pull from
- *     index 0 says that it serves reads or is short of space, and a backup service's
- *     pull of 0 bytes gives its position.
- *   - lease board: memory shared with this process's gateways, from which `lease` reads take the
- *     commit index.
- *   - cut: to compact the log by removing its oldest entries.
- *   - 'local' and 'remote': the storage of this process, and the storages of other processes.
+ * This class owns the role and the commit index, and fixes the order of ticks, effects and incoming
+ * messages. Its parts do the rest: `ReadRequests` and `MemberRequests` answer requests,
+ * `CommitPublisher` tells the storages what is committed, `LogServer` and `LeaderArchive` read the
+ * log for others, `LogCutter` compacts it, and the `Monitors` report faults.
  *
  * Invariants
  *   1. Nothing is published, answered or served above this replica's commit index. That index is
@@ -30,11 +19,12 @@ import {
   type MemberReply,
   type Pull,
   type PullReply,
+  type Sender,
   SenderRole,
   SpaceLevel,
   type TermReply,
 } from '@kvstore/contract';
-import { crash, isShortage, LOG_START, type LogIndex, logIndex, type NodeId } from '@kvstore/std';
+import { crash, type LogIndex, logIndex } from '@kvstore/std';
 import {
   type Configuration,
   type DroppedMessages,
@@ -47,42 +37,40 @@ import {
   Role,
   type SoftState,
 } from '@kvstore/raft';
-import type { ArchiveSource, ArchiveState } from './log/archive-source.ts';
+import type { ArchiveSource } from './log/archive-source.ts';
 import type { ClockMonitor } from './clock/clock-monitor.ts';
 import { ClusterClock } from './clock/cluster-clock.ts';
 import { CommitTimer } from './proposals/commit-timer.ts';
-import { CommittedLog } from './log/committed-log.ts';
 import { createCore } from './start/create-core.ts';
 import { EntryHeaders } from './proposals/entry-headers.ts';
 import { FullDisk } from './log/full-disk.ts';
 import { decodeBaseNote } from './wire/log-base-codec.ts';
 import { LeaseKeeper } from './reads/lease-keeper.ts';
-import { EntryBroadcast } from './storages/entry-broadcast.ts';
+import { LeaderArchive } from './log/leader-archive.ts';
 import { LogCutter, type LogReader } from './log/log-cutter.ts';
+import { LogServer } from './log/log-server.ts';
 import { LogError, type LogStore } from './log/log-store.ts';
 import { LogWriter } from './log/log-writer.ts';
 import { MemberSpace } from './log/member-space.ts';
-import { AnnouncementPace } from './storages/announcement-pace.ts';
+import { CommitPublisher } from './storages/commit-publisher.ts';
 import { MemberDisks } from './members/member-disks.ts';
 import { MemberRequests } from './members/member-requests.ts';
 import { Members } from './members/members.ts';
 import { SlowHandover } from './members/slow-handover.ts';
 import { Monitors } from './monitors/monitors.ts';
 import { Proposer } from './proposals/proposer.ts';
-import { type ReadAnswer, ReadRequests } from './reads/read-requests.ts';
+import { ReadRequests } from './reads/read-requests.ts';
 import {
   defaultSequencerConfig,
   type SequencerConfig,
   type SequencerOptions,
 } from './sequencer-options.ts';
-import type { SequencerCounters } from './sequencer-report.ts';
-import { StorageFeed } from './storages/storage-feed.ts';
+import { newCounters, type SequencerCounters } from './sequencer-report.ts';
 import { Storages } from './storages/storages.ts';
 import { REST_MS, Ticker } from './ticker.ts';
 import { QuorumFirst } from './wire/quorum-first.ts';
-import { Wire, type WireListener } from './wire/wire.ts';
+import { type ReceivedEnvelope, Wire, type WireListener } from './wire/wire.ts';
 
-const READ_RETRY_MS = 1_000;
 /**
  * A pull from this index asks for no entries, and gets no answer. A storage sends such a pull to
  * report that it is serving reads. To the consensus of its own member, it reports its `SpaceLevel`
@@ -90,24 +78,17 @@ const READ_RETRY_MS = 1_000;
  */
 const READERS_REPORT_INDEX = 0;
 
+/** The core, and what the parts may know of the effects that were executed so far. */
+interface Core {
+  readonly raft: RaftNode;
+  readonly counters: SequencerCounters;
+  readonly softState: () => SoftState;
+  readonly commitIndex: () => LogIndex;
+  readonly advance: () => void;
+}
+
 export class Sequencer {
-  readonly counters: SequencerCounters = {
-    electionsWon: 0,
-    entriesCommitted: 0,
-    batchesProposed: 0,
-    proposalsRefused: 0,
-    readIndexRequests: 0,
-    pullsServed: 0,
-    reconnects: 0,
-    resignations: 0,
-    logCuts: 0,
-    readersOvertaken: 0,
-    basesInstalled: 0,
-    logRepairs: 0,
-    clockJumps: 0,
-  };
-  /** The committed log, for its archiver. */
-  readonly archive: ArchiveSource;
+  readonly counters = newCounters();
   readonly monitors: Monitors;
   readonly #options: SequencerOptions;
   readonly #config: SequencerConfig;
@@ -119,23 +100,17 @@ export class Sequencer {
   readonly #memberRequests: MemberRequests;
   readonly #logWriter: LogWriter;
   readonly #headers: EntryHeaders;
-  readonly #committedLog: CommittedLog;
+  readonly #logServer: LogServer;
+  readonly #archive: LeaderArchive;
   readonly #proposer: Proposer;
   readonly #commitTimer: CommitTimer;
   readonly #storages: Storages;
-  /**
-   * Gets committed entries to the storages of other processes, and may buffer them. A process
-   * without a storage has no `EntryBroadcast`, and publishes each committed entry immediately.
-   */
-  readonly #broadcast: EntryBroadcast | undefined;
-  /** On a follower, passes committed entries from the local log to the storage of this process. */
-  readonly #storageFeed: StorageFeed;
   readonly #cutter: LogCutter;
   readonly #space: MemberSpace;
   readonly #fullDisk: FullDisk;
   readonly #slowHandover: SlowHandover;
   readonly #disks: MemberDisks;
-  readonly #announcementPace = new AnnouncementPace();
+  readonly #publisher: CommitPublisher;
   /** Undefined if no gateway in this process uses lease reads. */
   readonly #leaseKeeper: LeaseKeeper | undefined;
   /** Id of the cluster that this member belongs to; known from `start` on. */
@@ -146,10 +121,6 @@ export class Sequencer {
   /** This node's role, its term and its leader, as last reported by the core. */
   #softState: SoftState;
   #commitIndex: LogIndex = logIndex(0);
-  /** Announcements ask the storages to flush their memtables up to this index. */
-  #storageFlushIndex: LogIndex = logIndex(0);
-  /** Callback of the archiver while it waits for new entries. */
-  #wakeArchiver: (() => void) | undefined;
   #advancing = false;
   #isUnderRepair: boolean;
   #stopped = false;
@@ -163,15 +134,16 @@ export class Sequencer {
     const { clock, timers, random } = options;
     const { tickMs } = this.#config;
     this.#ticker = new Ticker({ clock, timers, random, tickMs, onTick: () => this.#tick() });
-    this.archive = this.#newArchiveSource();
     this.#raft = createCore(options, this.#config, this.#headers, clusterClock);
-    this.#reads = new ReadRequests({
+    const core: Core = {
       raft: this.#raft,
-      clock,
-      timers,
-      longRoundTripMs: this.#config.longRoundTripMs,
+      counters: this.counters,
+      softState: () => this.#softState,
+      commitIndex: () => this.#commitIndex,
       advance: () => this.#advance(),
-    });
+    };
+    const { longRoundTripMs, pullBytesMax } = this.#config;
+    this.#reads = new ReadRequests({ ...options, ...core, longRoundTripMs, ticker: this.#ticker });
     const { leaseBoard } = options;
     this.#leaseKeeper =
       leaseBoard && new LeaseKeeper(leaseBoard, this.#raft, this.#config.electionTicks);
@@ -194,27 +166,33 @@ export class Sequencer {
     this.#storages = new Storages(this.#members);
     this.#slowHandover = new SlowHandover(options, this.#raft, this.#storages);
     this.monitors = new Monitors(options, {
-      raft: this.#raft,
+      ...core,
       members: this.#members,
+      disks: this.#disks,
       storages: this.#storages,
       config: this.#config,
-      counters: this.counters,
       clusterClock,
-      confirmLeadership: (timeoutMs) => this.#confirmLeadership(timeoutMs),
-      advance: () => this.#advance(),
+      confirmLeadership: (timeoutMs) => this.#reads.confirmLeadership(timeoutMs),
     });
     this.#commitTimer = new CommitTimer(clock);
-    this.#proposer = this.#newProposer(clusterClock);
+    this.#proposer = this.#newProposer(core, clusterClock);
     this.#memberRequests = this.#newMemberRequests();
-    this.#committedLog = new CommittedLog(options.log, this.#raft);
-    this.#broadcast = options.storageLanes && this.#newEntryBroadcast(options.storageLanes.gateway);
-    this.#storageFeed = new StorageFeed({
-      raft: this.#raft,
-      log: this.#committedLog,
-      deliver: (entry, routes) => this.#wire.publishLive('local', entry, routes),
-      onError: (error) => this.#handleReadError(error),
+    this.#logServer = new LogServer({
+      ...options,
+      ...core,
+      pullBytesMax,
+      isStopped: () => this.#stopped,
     });
-    this.#cutter = this.#newCutter();
+    this.#cutter = this.#newCutter(core);
+    this.#publisher = this.#newPublisher(core);
+    this.#archive = new LeaderArchive({
+      ...core,
+      log: options.log,
+      server: this.#logServer,
+      cutter: this.#cutter,
+      proposer: this.#proposer,
+      headers: this.#headers,
+    });
     this.#logWriter = new LogWriter(
       this.#raft,
       { log: options.log, hardStates: options.hardStates },
@@ -226,11 +204,16 @@ export class Sequencer {
     this.counters.logRepairs = Number(isUnderRepair);
   }
 
-  /** The result of recovery, the log's size on disk, and any error that keeps it from growing. */
+  /** The committed log, for its archiver. */
+  get archive(): ArchiveSource {
+    return this.#archive;
+  }
+
   get space(): Pick<MemberSpace, 'level' | 'sizeBytes'> {
     return this.#space;
   }
 
+  /** The result of recovery, the log's size on disk, and any error that keeps it from growing. */
   get log(): Pick<LogStore, 'recovered' | 'sizeBytes' | 'spaceError' | 'onSynced'> {
     return this.#options.log;
   }
@@ -274,7 +257,7 @@ export class Sequencer {
    */
   async start(clusterId: string): Promise<void> {
     this.#clusterId = clusterId;
-    await this.#restoreLastHeader();
+    await this.#headers.restore(this.#options.log);
     this.#wire.start(clusterId, this.#newWireListener());
     this.#ticker.start();
   }
@@ -286,7 +269,7 @@ export class Sequencer {
     this.#ticker.stop();
     this.#reads.stop();
     this.#outgoing.flush();
-    this.#broadcast?.flush();
+    this.#publisher.broadcast?.flush();
     this.#wire.stop();
     this.#proposer.stop();
     this.#memberRequests.stop();
@@ -318,16 +301,7 @@ export class Sequencer {
       },
       diskFault: probe?.fault,
       slowEntry: this.#options.slowEntry?.(),
-      progress: status.progress.map((each) => ({
-        node: each.node,
-        votes: each.votes,
-        matchIndex: each.matchIndex,
-        healthy: each.recentlyActive && this.#canStore(each.node),
-        // `isReluctant` marks a member whose disk is full or faulty.
-        isDiskFull: each.isReluctant && this.#disks.faultOf(each.node) === undefined,
-        isStuck: this.monitors.progress.isStuck('consensus', each.node),
-        isStorageStuck: this.monitors.progress.isStuck('storage', each.node),
-      })),
+      progress: this.monitors.memberProgress(),
     };
   }
 
@@ -365,9 +339,7 @@ export class Sequencer {
    * `index` is not committed yet.
    */
   flushStorages(index: LogIndex): void {
-    if (index <= this.#storageFlushIndex || index > this.#commitIndex) return;
-    this.#storageFlushIndex = index;
-    this.#publishAnnouncement();
+    this.#publisher.requestFlush(index);
   }
 
   /** The configuration in force here. It may not be committed yet. */
@@ -383,81 +355,45 @@ export class Sequencer {
     return this.#members.committed?.configuration;
   }
 
-  #canStore(node: NodeId): boolean {
-    return (
-      this.#disks.faultOf(node) === undefined && !this.monitors.progress.isStuck('consensus', node)
-    );
-  }
-
-  #newEntryBroadcast(gateway: string): EntryBroadcast {
-    const { node, clock, timers } = this.#options;
-    return new EntryBroadcast({
-      node,
-      gateway,
-      raft: this.#raft,
-      clock,
-      timers,
-      members: () => this.#members.all,
-      appendsHeldUntilMs: () => this.#outgoing.heldUntilMs,
-      notify: (follower, notice) => {
-        this.#outgoing.flushTo(follower, notice.lastIndex);
-        this.#wire.sendCommitNotice(follower, notice);
-      },
-      broadcast: (entry, routes) => this.#wire.publishLive('remote', entry, routes),
-    });
-  }
-
-  #newCutter(): LogCutter {
-    const { node, log, backupHold, clock, onNotice } = this.#options;
+  #newCutter(core: Core): LogCutter {
+    const { clock, onNotice } = this.#options;
     return new LogCutter(
       {
-        node,
-        raft: this.#raft,
-        log,
-        backupHold,
+        ...this.#options,
+        ...core,
+        backupHold: this.#options.backupHold,
         space: this.#space,
         storages: this.#storages,
         config: this.#config,
-        counters: this.counters,
         onNotice: (notice) => onNotice?.(notice),
-        onError: (error) => this.#handleReadError(error),
+        onError: (error) => this.#logServer.handleError(error),
       },
       clock.monotonicMs(),
     );
   }
 
-  #newProposer(clusterClock: ClusterClock): Proposer {
-    const { log, clock, timers } = this.#options;
+  #newProposer(core: Core, clusterClock: ClusterClock): Proposer {
     return new Proposer({
-      raft: this.#raft,
-      log,
+      ...this.#options,
+      ...core,
       headers: this.#headers,
       clusterClock,
       clockMonitor: this.monitors.clock,
       disks: this.#disks,
       storages: this.#storages,
-      clock,
-      timers,
       config: this.#config,
-      counters: this.counters,
       commitTimer: this.#commitTimer,
-      softState: () => this.#softState,
-      commitIndex: () => this.#commitIndex,
-      advance: () => this.#advance(),
     });
   }
 
   #newMemberRequests(): MemberRequests {
-    const { node, clock, timers } = this.#options;
     return new MemberRequests({
-      node,
+      ...this.#options,
       raft: this.#raft,
       members: this.#members,
-      clock,
-      timers,
       config: this.#config,
-      confirmLeadership: (timeoutMs) => this.#confirmLeadership(timeoutMs),
-      canStore: (member) => this.#canStore(member),
+      confirmLeadership: (timeoutMs) => this.#reads.confirmLeadership(timeoutMs),
+      canStore: (member) => this.monitors.canStore(member),
       requestHello: (other) => this.#wire.requestHello(other),
       advance: () => {
         this.#ticker.wake();
@@ -466,33 +402,21 @@ export class Sequencer {
     });
   }
 
-  /**
-   * Resolves to true if a majority confirms this node as leader within `timeoutMs`. A read-index
-   * request does this check, and its index is not used.
-   */
-  async #confirmLeadership(timeoutMs: number): Promise<boolean> {
-    return new Promise((resolve) => {
-      const timeout = this.#options.timers.after(timeoutMs, () => resolve(false));
-      const answer: ReadAnswer = (reply) => {
-        timeout.cancel();
-        resolve(reply.kind === 'granted');
-      };
-      this.#requestRead(answer);
+  #newPublisher(core: Core): CommitPublisher {
+    return new CommitPublisher({
+      ...this.#options,
+      ...core,
+      wire: this.#wire,
+      outgoing: this.#outgoing,
+      logServer: this.#logServer,
+      cutter: this.#cutter,
+      members: this.#members,
+      headers: this.#headers,
+      ticker: this.#ticker,
+      waitsForStorages: (changePoint) =>
+        this.#memberRequests.isAwaitingStorages ||
+        this.#storages.isAnyBehind(this.#members.inForce.joining, changePoint),
     });
-  }
-
-  /**
-   * Restores the log time and epoch from the last entry of the log, or from its base if the log has
-   * no entries.
-   */
-  async #restoreLastHeader(): Promise<void> {
-    const { base, last: lastPosition } = this.#options.log.recovered;
-    if (base !== undefined) this.#headers.recordBase(decodeBaseNote(base.note));
-    const isLogEmpty = lastPosition.index === (base?.position ?? LOG_START).index;
-    if (isLogEmpty) return;
-    // A size limit of 1 byte still returns one entry.
-    const [last] = await this.#options.log.read(lastPosition.index, 1);
-    if (last !== undefined) this.#headers.appended(last);
   }
 
   #majorityWallMs(): number | undefined {
@@ -506,7 +430,7 @@ export class Sequencer {
     this.#slowHandover.tick();
     this.monitors.cluster.tick(this.#options.clock.monotonicMs());
     this.#ticker.decideRest(this.#isIdle);
-    if (this.#softState.leader === undefined) this.#probeLanes();
+    if (this.#softState.leader === undefined) this.monitors.leader.probeLanes();
     // A follower whose data lane is down does not tick the core, so that it starts no election.
     // Votes travel on the control lane, so the follower could win, but it could then commit
     // nothing.
@@ -524,8 +448,7 @@ export class Sequencer {
   }
 
   #afterHeartbeat(): void {
-    if (this.#announcementPace.isDue(this.#commitIndex) || this.isResting)
-      this.#publishAnnouncement();
+    this.#publisher.afterHeartbeat();
     // Has no effect unless `decideRest` in `#tick` has decided to rest.
     this.#ticker.beginRest();
   }
@@ -543,17 +466,6 @@ export class Sequencer {
     if (this.#space.level === SpaceLevel.ample) return;
     const cutIndex = this.#options.log.findCutIndex(this.#commitIndex, 0);
     if (cutIndex !== undefined) this.flushStorages(cutIndex);
-  }
-
-  /**
-   * Probes both connections, because a missing leader may mean that nats-server is down. Without a
-   * probe, an idle connection takes seconds to notice that, and operators would first be told that
-   * members are unresponsive.
-   */
-  #probeLanes(): void {
-    const { data, control } = this.#options.lanes;
-    data.probe();
-    control.probe();
   }
 
   /** Whether this node leads and has nothing to do during the next `REST_MS` except send heartbeats. */
@@ -617,7 +529,7 @@ export class Sequencer {
       this.#reads.answer(context, { kind: 'not-leader', leader: undefined });
     }
     for (const load of ready.loads)
-      this.#loadEntriesForFollower(load.to, load.from, load.maxBytes).catch(crash);
+      this.#logServer.loadForFollower(load.to, load.from, load.maxBytes).catch(crash);
   }
 
   /** This replica was behind the base of its leader's log. The base replaces its own log. */
@@ -639,26 +551,16 @@ export class Sequencer {
       const routes = this.#proposer.onCommitted(entry.index);
       // Only the leader publishes the entry, because only it knows the routes (where each batch's
       // outcomes go). A follower waits for the leader's commit notice, which carries the routes.
-      if (!isLeader) continue;
-      if (this.#broadcast === undefined) {
-        // This process has no storage.
-        this.#wire.publishLive('remote', entry, routes);
-      } else {
-        this.#wire.publishLive('local', entry, routes);
-        this.#broadcast.publish(entry, routes);
-      }
+      if (isLeader) this.#publisher.publishEntry(entry, routes);
     }
-    if (isFirstCommitOfTerm) this.#publishAnnouncement();
-    if (!isLeader) return;
-    const wakeArchiver = this.#wakeArchiver;
-    this.#wakeArchiver = undefined;
-    wakeArchiver?.();
+    if (isFirstCommitOfTerm) this.#publisher.announce();
+    if (isLeader) this.#archive.onCommitted();
   }
 
   #onSoftStateChange(newState: SoftState): void {
     const wasLeader = this.#softState.role === Role.leader;
     this.#outgoing.reset();
-    this.#broadcast?.reset();
+    this.#publisher.broadcast?.reset();
     this.#softState = newState;
     this.monitors.onSoftStateChange(newState, wasLeader);
     const isLeader = newState.role === Role.leader;
@@ -666,129 +568,10 @@ export class Sequencer {
       this.counters.electionsWon += 1;
       this.#proposer.onBecameLeader();
       this.monitors.onBecameLeader();
-      this.#announcementPace.reset();
+      this.#publisher.onBecameLeader();
       this.#options.onNotice?.({ kind: 'leads', term: newState.term });
     }
     if (!isLeader && wasLeader) this.#proposer.abandon();
-  }
-
-  /**
-   * Reads entries from disk that the core has asked for, so that it can send them to the follower
-   * `to`.
-   */
-  async #loadEntriesForFollower(to: NodeId, from: LogIndex, maxBytes: number): Promise<void> {
-    const previousIndex = logIndex(from - 1);
-    const { log } = this.#options;
-    try {
-      const entries = await log.read(from, maxBytes);
-      const previousPosition = await log.position(previousIndex);
-      if (previousPosition === undefined || this.#stopped) return;
-      const { term, chain } = previousPosition;
-      this.#raft.provideLoadedEntries(to, { index: previousIndex, term, chain }, entries);
-      this.#advance();
-    } catch (error) {
-      if (this.#handleReadError(error) === 'final') return;
-      // The core waits for an answer, so the read is retried until the machine has resources again.
-      this.#options.timers.after(
-        READ_RETRY_MS,
-        () => void this.#loadEntriesForFollower(to, from, maxBytes).catch(crash),
-      );
-    }
-  }
-
-  /**
-   * Errors after a stop are ignored: stopping closes the log under pending reads. A lack of memory
-   * or file descriptors is 'transient': the read may be retried. Any other error stops the process.
-   */
-  #handleReadError(error: unknown): 'transient' | 'final' {
-    if (this.#stopped) return 'final';
-    if (isShortage(error)) return 'transient';
-    this.#options.onFatal(error);
-    return 'final';
-  }
-
-  /**
-   * Publishes an announcement, if this node leads. A new leader does so at its first commit. A
-   * heartbeat may cause an announcement even earlier, with the commit index that the leader knows
-   * so far.
-   */
-  #publishAnnouncement(): void {
-    if (this.#softState.role !== Role.leader || this.#commitIndex === 0) return;
-    const chain = this.#raft.chainAt(this.#commitIndex);
-    if (chain === undefined) return;
-    this.#announcementPace.recordPublished(this.#commitIndex);
-    const { cutPoint, changePoint } = this.#raft.status();
-    const { archiveFrom } = this.#cutter;
-    this.#cutter.recordAnnouncement(cutPoint, archiveFrom);
-    const flushForMemberChange = this.#waitsForStorages(changePoint) ? changePoint : 0;
-    // Send the broadcast's buffered entries first, or storages would pull the entries that the
-    // announcement announces.
-    this.#broadcast?.flush();
-    this.#wire.publishAnnouncement({
-      commitIndex: this.#commitIndex,
-      chain,
-      cutPoint,
-      flushTo: logIndex(Math.max(flushForMemberChange, this.#storageFlushIndex)),
-      epoch: this.#headers.epoch,
-      archiveFrom,
-      restMs: this.#ticker.restMs,
-      members: this.#members.all,
-    });
-  }
-
-  /**
-   * Whether a membership change is waiting for storages to have everything up to `changePoint` on
-   * disk. Announcements then request a flush, because memtables are otherwise frozen only every few
-   * minutes.
-   */
-  #waitsForStorages(changePoint: LogIndex): boolean {
-    if (this.#memberRequests.isAwaitingStorages) return true;
-    return this.#storages.isAnyBehind(this.#members.inForce.joining, changePoint);
-  }
-
-  // --- the archive --------------------------------------------------------------------------------
-
-  #newArchiveSource(): ArchiveSource {
-    const state = (): ArchiveState | undefined => this.#archiveState();
-    return {
-      get state() {
-        return state();
-      },
-      read: (from, maxBytes) => this.#readForArchive(from, maxBytes),
-      startIndexOfLastBytes: (bytes) => {
-        const cutIndex = this.#options.log.findCutIndex(this.#commitIndex, bytes);
-        return logIndex((cutIndex ?? this.#raft.status().baseIndex) + 1);
-      },
-      beginEpoch: () => this.#beginEpoch(),
-      onNextCommit: (callback) => {
-        this.#wakeArchiver = callback;
-      },
-      retainFrom: (from) => this.#cutter.recordArchivePosition(from),
-    };
-  }
-
-  async #readForArchive(from: LogIndex, maxBytes: number): Promise<readonly Entry[]> {
-    try {
-      return (await this.#committedLog.read(from, maxBytes)).entries;
-    } catch (error) {
-      this.#handleReadError(error);
-      return [];
-    }
-  }
-
-  /**
-   * Returns undefined until this leader has committed in its own term: it does not know yet what is
-   * committed.
-   */
-  #archiveState(): ArchiveState | undefined {
-    const { term, role } = this.#softState;
-    if (role !== Role.leader || this.#raft.termAt(this.#commitIndex) !== term) return undefined;
-    const firstIndex = logIndex(this.#raft.status().baseIndex + 1);
-    return { term, epoch: this.#headers.epoch, commitIndex: this.#commitIndex, firstIndex };
-  }
-
-  #beginEpoch(): void {
-    if (this.#archiveState() !== undefined) this.#proposer.beginEpoch();
   }
 
   // --- incoming messages -------------------------------------------------------------------------
@@ -799,25 +582,15 @@ export class Sequencer {
       onPropose: (propose, reply) => {
         // The gateway waits for the outcome from its home storage, so the next append to that node
         // must not be delayed.
-        if (this.#broadcast !== undefined) this.#outgoing.expedite(propose.route.home);
+        if (this.#publisher.broadcast !== undefined) this.#outgoing.expedite(propose.route.home);
         this.#proposer.enqueue(propose, reply);
       },
       onReadIndex: (gateway, answer) => {
-        this.#broadcast?.onReadIndexRequest(gateway);
-        this.#requestRead(answer);
+        this.#publisher.broadcast?.onReadIndexRequest(gateway);
+        this.#reads.request(answer);
       },
       onTermQuery: (gateway) => this.#answerTermQuery(gateway),
-      onPull: (pull, { role, name }, reply) => {
-        if (role === SenderRole.storage && pull.from === READERS_REPORT_INDEX) {
-          if (name === this.#options.node) this.#space.recordStorageLevel(pull.maxBytes);
-          else this.#broadcast?.onReadersReported(name);
-        }
-        // With a pull of 0 bytes, a backup service reports its position.
-        if (role === SenderRole.backup && pull.maxBytes === 0) {
-          this.#cutter.recordBackupPosition(name, pull.from, clock.monotonicMs());
-        }
-        this.#servePull(pull, reply).catch(crash);
-      },
+      onPull: (pull, sender, reply) => this.#onPull(pull, sender, reply),
       onBeacon: (node, beacon) => {
         this.#storages.recordBeacon(node, beacon, clock.monotonicMs());
         // The data of a storage that does not serve is damaged or being replaced, so it does not count.
@@ -830,36 +603,55 @@ export class Sequencer {
       // of the new voters.
       onAnnouncement: ({ cutPoint, archiveFrom }) =>
         this.#cutter.recordAnnouncement(cutPoint, archiveFrom),
-      onRaftMessage: (message, { wallMs, restMs, disk, feedsStorage }) => {
-        // Record the sender's wall clock first. If the message is a vote, it may make this node
-        // leader, and a new leader stamps its opening entry at once.
-        this.#storages.recordWallClock(message.from, wallMs, clock.monotonicMs());
-        this.monitors.cluster.recordMessage(message.from, clock.monotonicMs());
-        if (disk !== undefined) this.#disks.set(message.from, disk);
-        if (feedsStorage !== undefined)
-          this.#broadcast?.setFeedsStorage(message.from, feedsStorage);
-        if (message.term === this.#softState.term) this.#outgoing.onMessage(message);
-        const isRunning = this.#stepCore(message);
-        if (!isRunning) return;
-        this.#advance();
-        // Only a member's pre-vote request wakes an idle cluster. A removed node may not know this
-        // leader, so it would keep asking for votes, and wake the members each time.
-        const isMember = this.#members.all.includes(message.from);
-        if (message.kind === 'pre-vote-request' && isMember) this.#onLeaderSuspected();
-        // With a positive `restMs`, an idle leader announces that it will be silent for that long.
-        if (restMs === 0 || message.from !== this.#softState.leader) return;
-        this.#ticker.restWithLeader(restMs);
-        // A resting follower does not run `#tick`, so the leader's heartbeats drive log compaction
-        // and the check of the disk instead.
-        this.#fullDisk.tick();
-        this.#cutter.tick(clock.monotonicMs(), this.#commitIndex);
-      },
+      onRaftMessage: (message, envelope) => this.#onRaftMessage(message, envelope),
       onCommitNotice: (notice, leaderTerm) => {
-        this.#storageFeed.onCommitNotice(notice, leaderTerm);
+        this.#publisher.feed.onCommitNotice(notice, leaderTerm);
         this.#advance();
       },
       onForeignCluster: (name) => this.monitors.reportForeign(name),
     };
+  }
+
+  #onPull(
+    pull: Pull,
+    { role, name }: Sender,
+    reply: (reply: Omit<PullReply, 'clusterTag'>) => void,
+  ): void {
+    if (role === SenderRole.storage && pull.from === READERS_REPORT_INDEX) {
+      if (name === this.#options.node) this.#space.recordStorageLevel(pull.maxBytes);
+      else this.#publisher.broadcast?.onReadersReported(name);
+    }
+    // With a pull of 0 bytes, a backup service reports its position.
+    if (role === SenderRole.backup && pull.maxBytes === 0) {
+      this.#cutter.recordBackupPosition(name, pull.from, this.#options.clock.monotonicMs());
+    }
+    if (pull.from !== READERS_REPORT_INDEX) this.#logServer.servePull(pull, reply).catch(crash);
+  }
+
+  #onRaftMessage(message: Message, { wallMs, restMs, disk, feedsStorage }: ReceivedEnvelope): void {
+    const { clock } = this.#options;
+    // Record the sender's wall clock first. If the message is a vote, it may make this node
+    // leader, and a new leader stamps its opening entry at once.
+    this.#storages.recordWallClock(message.from, wallMs, clock.monotonicMs());
+    this.monitors.cluster.recordMessage(message.from, clock.monotonicMs());
+    if (disk !== undefined) this.#disks.set(message.from, disk);
+    if (feedsStorage !== undefined)
+      this.#publisher.broadcast?.setFeedsStorage(message.from, feedsStorage);
+    if (message.term === this.#softState.term) this.#outgoing.onMessage(message);
+    const isRunning = this.#stepCore(message);
+    if (!isRunning) return;
+    this.#advance();
+    // Only a member's pre-vote request wakes an idle cluster. A removed node may not know this
+    // leader, so it would keep asking for votes, and wake the members each time.
+    const isMember = this.#members.all.includes(message.from);
+    if (message.kind === 'pre-vote-request' && isMember) this.#onLeaderSuspected();
+    // With a positive `restMs`, an idle leader announces that it will be silent for that long.
+    if (restMs === 0 || message.from !== this.#softState.leader) return;
+    this.#ticker.restWithLeader(restMs);
+    // A resting follower does not run `#tick`, so the leader's heartbeats drive log compaction
+    // and the check of the disk instead.
+    this.#fullDisk.tick();
+    this.#cutter.tick(clock.monotonicMs(), this.#commitIndex);
   }
 
   /**
@@ -895,36 +687,9 @@ export class Sequencer {
   #answerTermQuery(gateway: string): Omit<TermReply, 'clusterTag'> {
     const unconfirmed = this.#raft.unconfirmedIndex;
     if (unconfirmed !== undefined) {
-      this.#broadcast?.onReadIndexRequest(gateway);
+      this.#publisher.broadcast?.onReadIndexRequest(gateway);
       this.counters.readIndexRequests += 1;
     }
     return { term: this.#softState.term, unconfirmed };
-  }
-
-  /**
-   * Requests a read index from the core. Wakes this node even if it is a follower: a gateway that
-   * asks a follower may have had no answer from the leader.
-   */
-  #requestRead(answer: ReadAnswer): void {
-    this.#ticker.wake();
-    if (this.#reads.add(this.#softState.leader, answer)) this.counters.readIndexRequests += 1;
-    this.#reads.startRound();
-  }
-
-  async #servePull(
-    { from, maxBytes }: Pull,
-    reply: (reply: Omit<PullReply, 'clusterTag'>) => void,
-  ): Promise<void> {
-    if (from === READERS_REPORT_INDEX) return;
-    try {
-      const pulled = await this.#committedLog.read(
-        from,
-        Math.min(maxBytes, this.#config.pullBytesMax),
-      );
-      this.counters.pullsServed += 1;
-      if (!this.#stopped) reply(pulled);
-    } catch (error) {
-      this.#handleReadError(error);
-    }
   }
 }

@@ -43,6 +43,17 @@ export class LeaderMonitor {
     return this.#hasOtherVoters && this.#options.lanes.data.status !== 'connected';
   }
 
+  /**
+   * Probes both connections, because a missing leader may mean that nats-server is down. Without a
+   * probe, an idle connection takes seconds to notice that, and operators would first be told that
+   * members are unresponsive.
+   */
+  probeLanes(): void {
+    const { data, control } = this.#options.lanes;
+    data.probe();
+    control.probe();
+  }
+
   /** Called when this node becomes leader. */
   reset(): void {
     this.#commitMonitor.reset();

@@ -2,9 +2,11 @@
  * The monitors of one sequencer, which detect and report faults. The sequencer passes on its ticks
  * and its changes of role.
  */
+import type { ConsensusStatus } from '@kvstore/contract';
 import { type RaftNode, Role, type SoftState } from '@kvstore/raft';
-import type { LogIndex } from '@kvstore/std';
+import type { LogIndex, NodeId } from '@kvstore/std';
 import { ClockMonitor, type ClockMonitorOptions } from '../clock/clock-monitor.ts';
+import type { MemberDisks } from '../members/member-disks.ts';
 import type { Members } from '../members/members.ts';
 import type { SequencerConfig, SequencerOptions } from '../sequencer-options.ts';
 import type { SequencerCounters, SequencerNotice } from '../sequencer-report.ts';
@@ -24,6 +26,7 @@ interface MonitoredParts extends Pick<
 > {
   readonly raft: RaftNode;
   readonly members: Members;
+  readonly disks: MemberDisks;
   readonly storages: Storages;
   readonly config: SequencerConfig;
   readonly counters: SequencerCounters;
@@ -106,6 +109,28 @@ export class Monitors {
     if (!isMember || this.#reportedForeignNodes.has(node)) return;
     this.#reportedForeignNodes.add(node);
     this.#options.onNotice?.({ kind: 'foreign-member', node });
+  }
+
+  /** Whether a member's disk works and its log advances. */
+  canStore(node: NodeId): boolean {
+    return (
+      this.#parts.disks.faultOf(node) === undefined && !this.progress.isStuck('consensus', node)
+    );
+  }
+
+  /** The progress and the health of each member, while this node leads. */
+  memberProgress(): ConsensusStatus['progress'] {
+    const { raft, disks } = this.#parts;
+    return raft.status().progress.map((each) => ({
+      node: each.node,
+      votes: each.votes,
+      matchIndex: each.matchIndex,
+      healthy: each.recentlyActive && this.canStore(each.node),
+      // `isReluctant` marks a member whose disk is full or faulty.
+      isDiskFull: each.isReluctant && disks.faultOf(each.node) === undefined,
+      isStuck: this.progress.isStuck('consensus', each.node),
+      isStorageStuck: this.progress.isStuck('storage', each.node),
+    }));
   }
 
   /** The log index that each responsive consensus and storage process has reached. */

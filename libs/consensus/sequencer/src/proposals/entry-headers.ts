@@ -5,7 +5,10 @@
  */
 import { decodeEntryHeader, type EntryHeader } from '@kvstore/contract';
 import type { Entry } from '@kvstore/raft';
+import { LOG_START } from '@kvstore/std';
 import type { ClusterClock } from '../clock/cluster-clock.ts';
+import type { LogStore } from '../log/log-store.ts';
+import { decodeBaseNote } from '../wire/log-base-codec.ts';
 
 export class EntryHeaders {
   readonly #clock: ClusterClock;
@@ -24,6 +27,20 @@ export class EntryHeaders {
   /** Whether the log has an uncommitted entry that begins a later epoch. */
   get hasPendingEpoch(): boolean {
     return this.#lastEpoch > this.#committedEpoch;
+  }
+
+  /**
+   * Restores the log time and epoch from the last entry of the log, or from its base if the log has
+   * no entries.
+   */
+  async restore(log: LogStore): Promise<void> {
+    const { base, last: lastPosition } = log.recovered;
+    if (base !== undefined) this.recordBase(decodeBaseNote(base.note));
+    const isLogEmpty = lastPosition.index === (base?.position ?? LOG_START).index;
+    if (isLogEmpty) return;
+    // A size limit of 1 byte still returns one entry.
+    const [last] = await log.read(lastPosition.index, 1);
+    if (last !== undefined) this.appended(last);
   }
 
   appended(entry: Entry): void {
