@@ -11,11 +11,10 @@ import { fileURLToPath } from 'node:url';
 import { assert, assertNever } from '@kvstore/std';
 import { keptByNpm, memberFolders } from '@kvstore/config';
 import { disarmUserSignals, shrinkAfterStart } from '@kvstore/lifecycle';
-import { AdminClient } from './commands/admin-client.ts';
+import type { AdminClient } from './commands/admin-client.ts';
 import { batchScheduled } from './processes/batch-scheduling.ts';
 import {
   type Environment,
-  type GatewayCommand,
   type MemberCommand,
   OPTIONS,
   parseCommand,
@@ -24,28 +23,19 @@ import {
   type WaitCommand,
 } from './cli/arguments.ts';
 import type { ClusterDirectory } from './files/cluster-directory.ts';
-import { App, type ClusterState, type GatewayEntry } from './files/cluster-file.ts';
-import { clusterCommand } from './cli/cluster-command.ts';
+import { App } from './files/cluster-file.ts';
 import { CommandError } from './command-error.ts';
+import type { OutdatedProcesses } from './cluster/control-socket.ts';
 import {
-  askSupervisor,
-  type ControlReply,
-  type ControlRequest,
-  type OutdatedProcesses,
-} from './cluster/control-socket.ts';
+  readRunningClusterState,
+  requestGateways,
+  requestState,
+  sendControlRequest,
+} from './commands/control-requests.ts';
 import { type Build, isInCheckout } from './kept-build/copy-build.ts';
-import { addGateway, type GatewayCommands, removeGateway } from './commands/gateway-commands.ts';
+import { addGateway, removeGateway } from './commands/gateway-commands.ts';
 import { helpOf } from './cli/help.ts';
-import {
-  addMember,
-  retryTransient,
-  listMembers,
-  type MemberCommands,
-  removeMember,
-  replaceMember,
-  setPriority,
-  transferLeadership,
-} from './commands/member-commands.ts';
+import type { MemberCommands } from './commands/member-commands.ts';
 import { statusTable } from './cli/status-table.ts';
 import type { Program } from './processes/supervised-process.ts';
 import type { Programs } from './processes/supervisor.ts';
@@ -85,9 +75,11 @@ async function dispatch(argv: readonly string[], env: Environment): Promise<numb
     case 'upgrade':
       await upgrade(command);
       return 0;
-    case 'members':
-      process.stdout.write(await listMembers(createAdminClient(command.dataDir)));
+    case 'members': {
+      const { listMembers } = await import('./commands/member-commands.ts');
+      process.stdout.write(await listMembers(await createAdminClient(command.dataDir)));
       return 0;
+    }
     case 'adopt': {
       const { adoptNode } = await import('./commands/adopt.ts');
       process.stdout.write(await adoptNode(command.dataDir));
@@ -101,8 +93,10 @@ async function dispatch(argv: readonly string[], env: Environment): Promise<numb
       await changeMembers(command);
       return 0;
     case 'add-gateway':
+      await addGateway(command.dataDir, command.name);
+      return 0;
     case 'remove-gateway':
-      await changeGateways(command);
+      await removeGateway(command.dataDir, command.name);
       return 0;
     case 'start':
     case 'stop': {
@@ -156,14 +150,16 @@ async function runWaitCommand({ names, timeoutMs, dataDir }: WaitCommand): Promi
  * callbacks here carry them out through the supervisor and the gateways.
  */
 async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
-  const [{ upgradeCluster }, { requireStatusAccess, waitUntilReady }] = await Promise.all([
-    import('./commands/upgrade-command.ts'),
-    import('./commands/wait.ts'),
-  ]);
+  const [{ upgradeCluster }, { requireStatusAccess, waitUntilReady }, { retryTransient }] =
+    await Promise.all([
+      import('./commands/upgrade-command.ts'),
+      import('./commands/wait.ts'),
+      import('./commands/member-commands.ts'),
+    ]);
   const state = await requestState(dataDir, { kind: 'status' });
   await requireStatusAccess(state);
   const services = state.processes.filter(({ app }) => app !== App.nats);
-  const admin = createAdminClient(dataDir);
+  const admin = await createAdminClient(dataDir);
   await upgradeCluster({
     processes: services,
     timeoutMs,
@@ -184,23 +180,17 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
     },
     status: () => retryTransient(() => admin.status()),
     canStop: (node) => retryTransient(() => admin.canStop(node)),
-    transfer: (node) => retryTransient(() => admin.transfer(node)),
+    transfer: (node) => retryTransient(() => admin.members('LeaderTransfer', { node })),
     printProgress: (line) => process.stdout.write(`${line}\n`),
   });
 }
 
-/** Returns undefined if no cluster is running, or if it is shutting down. */
-async function readRunningClusterState(dataDir: string): Promise<ClusterState | undefined> {
-  const reply = await askSupervisor(join(dataDir, 'cluster'), { kind: 'status' }).catch(
-    () => undefined,
-  );
-  return reply?.kind === 'done' ? reply.state : undefined;
-}
-
 async function changeMembers(command: MemberCommand): Promise<void> {
   const { dataDir } = command;
+  const { addMember, removeMember, replaceMember, setPriority, transferLeadership } =
+    await import('./commands/member-commands.ts');
   const actions: MemberCommands = {
-    admin: createAdminClient(dataDir),
+    admin: await createAdminClient(dataDir),
     addNode: async (name, replaces) => {
       const { node } = await sendControlRequest(dataDir, { kind: 'add-node', name, replaces });
       assert(node !== undefined, 'a node was added, and has no name');
@@ -238,52 +228,11 @@ async function changeMembers(command: MemberCommand): Promise<void> {
   }
 }
 
-async function changeGateways(command: GatewayCommand): Promise<void> {
-  const { dataDir } = command;
-  const actions: GatewayCommands = {
-    addGateway: async (name) => {
-      const { gateway, state } = await sendControlRequest(dataDir, { kind: 'add-gateway', name });
-      assert(gateway !== undefined, 'a gateway was added, and has no name');
-      return { name: gateway, state };
-    },
-    notifyGatewayAdded: async (name) => {
-      await sendControlRequest(dataDir, { kind: 'gateway-added', name });
-    },
-    gateways: () => requestGateways(dataDir),
-    removeGateway: async (name) => {
-      await sendControlRequest(dataDir, { kind: 'remove-gateway', name });
-    },
-    printProgress: (line) => process.stdout.write(`${line}\n`),
-  };
-  if (command.kind === 'add-gateway') await addGateway(actions, command.name);
-  else await removeGateway(actions, command.name);
-}
-
-function createAdminClient(dataDir: string): AdminClient {
+/** Loaded on demand, so that the running supervisor does not hold the client in memory. */
+async function createAdminClient(dataDir: string): Promise<AdminClient> {
+  const { AdminClient } = await import('./commands/admin-client.ts');
   return new AdminClient(() => requestGateways(dataDir));
 }
-
-async function requestGateways(dataDir: string): Promise<readonly GatewayEntry[]> {
-  return (await requestState(dataDir, { kind: 'status' })).gateways;
-}
-
-/** Sends the request, and returns the resulting cluster state. */
-async function requestState(dataDir: string, request: ControlRequest): Promise<ClusterState> {
-  return (await sendControlRequest(dataDir, request)).state;
-}
-
-async function sendControlRequest(dataDir: string, request: ControlRequest): Promise<DoneReply> {
-  const reply = await askSupervisor(join(dataDir, 'cluster'), request);
-  if (reply === undefined) {
-    throw new CommandError(
-      `no cluster runs on ${dataDir}: \`${clusterCommand(dataDir)}\` starts one`,
-    );
-  }
-  if (reply.kind === 'refused') throw new CommandError(reply.reason);
-  return reply;
-}
-
-type DoneReply = Extract<ControlReply, { kind: 'done' }>;
 
 async function runInForeground(command: RunCommand, env: Environment): Promise<number> {
   const [{ runCluster }, { keepBuild, keepNewerBuild }, { withConfigFile }, { chooseLayout }] =

@@ -117,7 +117,7 @@ export interface UpgradeCommand {
 }
 
 /** `add gateway` without a name uses the next free name. */
-export type GatewayCommand =
+type GatewayCommand =
   | {
       readonly kind: 'add-gateway';
       readonly name: string | undefined;

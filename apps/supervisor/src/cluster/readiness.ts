@@ -62,12 +62,12 @@ export async function fetchNotReadyReason(gateway: GatewayTarget): Promise<strin
     timeoutMs: REQUEST_TIMEOUT_MS,
   });
   if (answer === undefined) return takenGatewayPortReason([gateway]) ?? 'does not answer';
-  const { status, body } = answer;
-  return status === 200 ? undefined : (problemDetail(body) ?? `/readyz answers ${status}`);
+  const { status, text } = answer;
+  return status === 200 ? undefined : (problemDetail(text) ?? `/readyz answers ${status}`);
 }
 
 /** The `detail` of a problem document. */
-export function problemDetail(body: string): string | undefined {
+function problemDetail(body: string): string | undefined {
   try {
     const { detail } = JSON.parse(body) as { readonly detail?: unknown };
     return typeof detail === 'string' ? detail : undefined;

@@ -1,17 +1,15 @@
-/** A client for the admin routes of a running cluster, using whichever gateway answers. */
-import { type ClusterStatus, type MembersDocument, type StopVerdict } from '@kvstore/contract';
+/** Calls the admin operations of a running cluster, at whichever gateway answers. */
+import { KvError, type OperationName, type RequestOf } from '@kvstore/client';
+import type { ClusterStatus, MembersDocument, StopVerdict } from '@kvstore/contract';
 import type { GatewayEntry } from '../files/cluster-file.ts';
 import { CommandError } from '../command-error.ts';
-import { askGateway, type GatewayAnswer, takenGatewayPortReason } from './gateway-request.ts';
+import { callGateway } from './call-gateway.ts';
+import { takenGatewayPortReason } from './gateway-request.ts';
 
 export type Members = MembersDocument;
 export type Member = Members['members'][number];
 
-interface Problem {
-  readonly code: string;
-  readonly detail: string;
-  readonly reason?: string;
-}
+type MemberOperation = `Member${'List' | 'Add' | 'Remove' | 'Priority'}` | 'LeaderTransfer';
 
 /** A request that the cluster refused, or that no gateway answered. */
 export class RefusedRequestError extends CommandError {
@@ -33,9 +31,8 @@ export class RefusedRequestError extends CommandError {
  */
 export const CREDENTIALS_HINT =
   'KVSTORE_USER and KVSTORE_PASSWORD_FILE set the user to log in as; KVSTORE_CERT_FILE and KVSTORE_KEY_FILE set a client certificate';
-const TIMEOUT_S = 15;
-/** How long a status request waits for an unresponsive process. */
-const STATUS_TIMEOUT_S = 2;
+const TIMEOUTS = { gatewayMs: 15_000, answerMs: 20_000 };
+const STATUS_TIMEOUTS = { gatewayMs: 2_000, answerMs: 7_000 };
 
 /** A function is called before each request, because a port's holder changes when a gateway restarts. */
 type Gateways = readonly GatewayEntry[] | (() => Promise<readonly GatewayEntry[]>);
@@ -47,56 +44,37 @@ export class AdminClient {
     this.#gateways = gateways;
   }
 
-  list(): Promise<Members> {
-    return this.#request('GET', 'members');
-  }
-
   status(): Promise<ClusterStatus> {
-    return this.#request('GET', 'status', undefined, STATUS_TIMEOUT_S);
+    return this.#call('Status', {}, STATUS_TIMEOUTS) as Promise<ClusterStatus>;
   }
 
   canStop(node: string): Promise<StopVerdict> {
-    return this.#request('GET', `members/${node}/can-stop`);
+    return this.#call('MemberCanStop', { node }) as Promise<StopVerdict>;
   }
 
-  add(node: string): Promise<Members> {
-    return this.#request('POST', 'members', { node });
-  }
-
-  remove(node: string): Promise<Members> {
-    return this.#request('DELETE', `members/${node}`);
-  }
-
-  transfer(node: string): Promise<Members> {
-    return this.#request('POST', 'leader', { node });
-  }
-
-  setPriority(node: string, priority: number): Promise<Members> {
-    return this.#request('PUT', `members/${node}/priority`, { priority });
+  /** Lists or changes the members, and returns them as they are afterwards. */
+  async members<Name extends MemberOperation>(
+    name: Name,
+    request: RequestOf<Name>,
+  ): Promise<Members> {
+    return ((await this.#call(name, request)) as { readonly members: Members }).members;
   }
 
   /**
-   * Tries the gateways in turn. `timeoutS` is the gateway's time limit, and this client waits 5 s
-   * longer, so that the gateway's own error can arrive.
-   *
-   * Throws `RefusedRequestError`. If no gateway answers, the code is the retryable UNAVAILABLE, because a
-   * gateway may be restarting.
+   * Tries the gateways in turn. Throws `RefusedRequestError`. If no gateway answers, the code is
+   * the retryable UNAVAILABLE, because a gateway may be restarting.
    */
-  async #request<Answer = Members>(
-    method: string,
-    path: string,
-    body?: unknown,
-    timeoutS = TIMEOUT_S,
-  ): Promise<Answer> {
+  async #call<Name extends OperationName>(
+    name: Name,
+    request: RequestOf<Name>,
+    timeouts = TIMEOUTS,
+  ): Promise<unknown> {
     const gateways = typeof this.#gateways === 'function' ? await this.#gateways() : this.#gateways;
     for (const gateway of gateways) {
-      const answer = await askGateway(gateway, {
-        method,
-        path: `/api/v1/admin/${path}?timeout=${timeoutS}s`,
-        ...(body !== undefined && { body: JSON.stringify(body) }),
-        timeoutMs: (timeoutS + 5) * 1_000,
+      const reply = await callGateway(gateway, name, request, timeouts).catch((error: unknown) => {
+        throw error instanceof KvError ? commandErrorOf(error, gateway) : error;
       });
-      if (answer !== undefined) return answerOf<Answer>(answer, gateway);
+      if (reply !== undefined) return reply;
     }
     throw new RefusedRequestError(
       'UNAVAILABLE',
@@ -105,18 +83,22 @@ export class AdminClient {
   }
 }
 
-function answerOf<Answer>({ status, body }: GatewayAnswer, gateway: GatewayEntry): Answer {
-  let answer: unknown;
-  try {
-    answer = JSON.parse(body);
-  } catch {
-    throw new CommandError(
-      `${gateway.name} answered with status ${status} and no JSON: check whether another program listens at ${gateway.http}`,
+function commandErrorOf(
+  { code, message, reason, details }: KvError,
+  gateway: GatewayEntry,
+): CommandError {
+  const isFromStore = details.code !== undefined;
+  if (!isFromStore && code === 'INVALID_ARGUMENT') return new CommandError(message);
+  if (!isFromStore) {
+    return new CommandError(
+      `the answer of ${gateway.name} did not come from the store: check whether another program listens at ${gateway.http}`,
     );
   }
-  if (status >= 200 && status < 300) return answer as Answer;
-  const { code, detail, reason } = answer as Problem;
   const needsUser = code === 'UNAUTHENTICATED' && gateway.auth_token_file === undefined;
   const remedy = needsUser ? ` ${CREDENTIALS_HINT}` : '';
-  throw new RefusedRequestError(code, `the cluster refuses (${code}): ${detail}${remedy}`, reason);
+  return new RefusedRequestError(
+    code,
+    `the cluster refuses (${code}): ${message}${remedy}`,
+    reason,
+  );
 }

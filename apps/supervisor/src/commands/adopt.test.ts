@@ -16,7 +16,14 @@ import { adoptNode } from './adopt.ts';
 import { ClusterDirectory } from '../files/cluster-directory.ts';
 import { readMemberList } from '../files/member-list.ts';
 
-const IDENTITY = { cluster: 'dev', node: 'node-1', founders: { 'node-1': 'a' } };
+const IDENTITY = {
+  format: 1,
+  cluster: 'dev',
+  node: 'node-1',
+  incarnation: 1,
+  established: true,
+  founders: { 'node-1': 'a' },
+};
 
 let dataDir: string;
 
@@ -74,7 +81,7 @@ test('a damaged identity is refused, and stays as it was', async () => {
   const path = join(dataDir, 'standalone/identity.json');
   for (const damaged of ['', '{"format":1,"clu', 'null']) {
     writeFileSync(path, damaged);
-    await expect(adoptNode(dataDir)).rejects.toThrow(`${path} (it is damaged): restore the file`);
+    await expect(adoptNode(dataDir)).rejects.toThrow(`${path} cannot be read. Keep the data`);
     expect(readFileSync(path, 'utf8')).toBe(damaged);
   }
 });
@@ -112,7 +119,7 @@ test.each([
     { ...IDENTITY, node: 'db' },
     /called db and cannot be renamed/,
   ],
-  ['a directory of the first version', { cluster: 'dev', node: 'node-1' }, /start and stop/],
+  ['a directory of the first version', { ...IDENTITY, founders: undefined }, /start and stop/],
 ])('%s is refused, and stays as it was', async (_what, identity, reason) => {
   standalone(identity);
   await expect(adoptNode(dataDir)).rejects.toThrow(reason);

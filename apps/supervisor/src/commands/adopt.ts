@@ -9,10 +9,13 @@
  * cluster can serve. A single rename moves the data, and the steps before do not affect the
  * standalone node, so an interrupted command can be run again.
  */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { decodeText, DiskError, programLine, shellWord } from '@kvstore/std';
+import { DiskError, programLine, shellWord } from '@kvstore/std';
 import { STANDALONE_FOLDER } from '@kvstore/config';
+import { clearMember, moveMember, NodeDisk, prepareMember } from '@kvstore/disk';
+import { StartError } from '@kvstore/lifecycle';
+import { DataDirectory, type DirectoryOwner } from '@kvstore/process';
 import { clusterCommand } from '../cli/cluster-command.ts';
 import { ClusterDirectory } from '../files/cluster-directory.ts';
 import { lockCluster } from '../files/cluster-lock.ts';
@@ -22,15 +25,7 @@ import { nodeNumber, removeMemberList, writeMemberList } from '../files/member-l
 const IDENTITY_FILE = 'identity.json';
 const CLUSTER_FILES = /^((node|nats)-\d+|cluster\.json)$/;
 
-interface Adopted {
-  readonly cluster: string;
-  readonly node: string;
-}
-
-interface Identity extends Adopted {
-  /** Absent if the first version of KVStore wrote the file. Later versions add the field at startup. */
-  readonly founders?: Readonly<Record<string, string>>;
-}
+type Adopted = Pick<DirectoryOwner, 'cluster' | 'node'>;
 
 /**
  * Resolves with instructions for the next steps. After a rejection with `CommandError`, the
@@ -59,7 +54,6 @@ export async function adoptNode(dataDir: string): Promise<string> {
     }
     // Delete the standalone node's leftover identity and lock files. This must follow the release
     // of the lock, which still accesses those files.
-    const { clearMember } = await import('@kvstore/disk');
     clearMember(join(dataDir, adopted.node));
     return nextSteps(dataDir, adopted);
   } finally {
@@ -73,7 +67,7 @@ async function adopt(
 ): Promise<Adopted> {
   const { dataDir } = supervisorDirectory;
   refuseIfClusterExists(dataDir);
-  const { cluster, node, founders } = readIdentity(join(standaloneDir, IDENTITY_FILE));
+  const { cluster, node, founders } = await readOwner(standaloneDir);
   const number = nodeNumber(node);
   if (number === undefined) {
     throw new CommandError(
@@ -83,7 +77,6 @@ async function adopt(
   if (founders === undefined) {
     throw new CommandError('an earlier version wrote this data: start and stop the node once');
   }
-  const { prepareMember, moveMember, NodeDisk } = await import('@kvstore/disk');
   // Copy `identity.json` into the folders `consensus` and `storage`, where a member expects it.
   await prepareMember(standaloneDir);
   // The member list names nodes by their numbers: the founders, the current members (`numbers`),
@@ -112,14 +105,12 @@ async function adopt(
   return { cluster, node };
 }
 
-function readIdentity(path: string): Identity {
+async function readOwner(path: string): Promise<DirectoryOwner> {
   try {
-    const identity = JSON.parse(decodeText(readFileSync(path))) as Identity | null;
-    if (typeof identity?.node !== 'string') throw new SyntaxError('no identity');
-    return identity;
+    return (await DataDirectory.ownerOf(new NodeDisk(path), path)) as DirectoryOwner;
   } catch (error) {
-    const reason = (error as NodeJS.ErrnoException).code ?? 'it is damaged';
-    throw new CommandError(`cannot read ${path} (${reason}): restore the file`);
+    if (error instanceof StartError) throw new CommandError(`${error.message}. ${error.remedy}`);
+    throw error instanceof DiskError ? new CommandError(error.message) : error;
   }
 }
 

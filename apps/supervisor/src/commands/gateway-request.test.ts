@@ -28,7 +28,7 @@ withOpenssl(
       const known = await askGateway({ http, cert_file: certFile }, asked);
       const lost = await askGateway({ http, cert_file: `${certFile}.none` }, asked);
       server.close();
-      return [known?.body, lost?.body];
+      return [known?.text, lost?.text];
     });
     expect(await Promise.all(answers)).toEqual([
       ['here', undefined],
@@ -57,5 +57,5 @@ withOpenssl('the variables name the certificate where the cluster has none', asy
     askGateway({ http, cert_file: certFile, client }, asked),
   ]).finally(() => Object.keys(variables).forEach((name) => delete process.env[name]));
   server.close();
-  expect(answers.map((answer) => answer?.body)).toEqual(['CN=ann', 'CN=admin']);
+  expect(answers.map((answer) => answer?.text)).toEqual(['CN=ann', 'CN=admin']);
 });

@@ -2,23 +2,16 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { RequestOptions } from 'node:https';
-import { exchange, textAnswer } from '@kvstore/outbound';
-import { decodeLine, parseHttpOrigin, tokensIn } from '@kvstore/std';
+import { exchange, type HttpRequest, type TextAnswer, textAnswer } from '@kvstore/outbound';
+import { parseHttpOrigin } from '@kvstore/std';
 import { takenPortReason } from '../cluster/taken-ports.ts';
 import type { GatewayEntry } from '../files/cluster-file.ts';
 
-export interface GatewayRequest {
-  readonly method: string;
+type GatewayRequest = Pick<HttpRequest, 'method' | 'headers' | 'body'> & {
   /** The path, including the query string. */
   readonly path: string;
-  readonly body?: string;
   readonly timeoutMs: number;
-}
-
-export interface GatewayAnswer {
-  readonly status: number;
-  readonly body: string;
-}
+};
 
 export type GatewayTarget = Omit<GatewayEntry, 'name' | 'grpc'>;
 
@@ -28,22 +21,18 @@ export type GatewayTarget = Omit<GatewayEntry, 'name' | 'grpc'>;
  */
 export async function askGateway(
   gateway: GatewayTarget,
-  { method, path, body, timeoutMs }: GatewayRequest,
-): Promise<GatewayAnswer | undefined> {
+  { path, ...request }: GatewayRequest,
+): Promise<TextAnswer | undefined> {
   if (gateway.port_holder === 'other' || gateway.port_holder === 'none') return undefined;
-  const { auth_token_file: tokenFile, cert_file: certFile } = gateway;
+  const { cert_file: certFile } = gateway;
   const address = parseHttpOrigin(gateway.http);
   if (address === undefined) return undefined;
-  const headers = tokenFile === undefined ? basicHeaderFromEnv() : bearerHeaderFromFile(tokenFile);
   const security =
     certFile === undefined
       ? {}
       : tlsOptions(certFile, gateway.client ?? clientCertificateFromEnv());
   const target = { ...address, ...security, path, agent: false };
-  return exchange(target, { method, headers, body, timeoutMs }, textAnswer()).then(
-    ({ status, text }) => ({ status, body: text }),
-    () => undefined,
-  );
+  return exchange(target, request, textAnswer()).catch(() => undefined);
 }
 
 /** Cause and remedy, if another program listens on the port of one of the gateways. */
@@ -86,26 +75,4 @@ function tlsOptions(certFile: string, client: GatewayEntry['client']): RequestOp
 function clientCertificateFromEnv(env = process.env): GatewayEntry['client'] {
   const { KVSTORE_CERT_FILE: certFile, KVSTORE_KEY_FILE: keyFile } = env;
   return certFile && keyFile ? { cert_file: certFile, key_file: keyFile } : undefined;
-}
-
-/** Reads user credentials from the same variables as `kvstore` does. */
-function basicHeaderFromEnv(env = process.env): Readonly<Record<string, string>> {
-  const { KVSTORE_USER: user, KVSTORE_PASSWORD_FILE: file, KVSTORE_PASSWORD: text } = env;
-  if (!user) return {};
-  try {
-    const password = file ? decodeLine(readFileSync(file)) : text;
-    if (password === undefined) return {};
-    return { authorization: `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` };
-  } catch {
-    return {};
-  }
-}
-
-/** If the token cannot be read, sends none, and lets the gateway report what is missing. */
-function bearerHeaderFromFile(tokenFile: string): Readonly<Record<string, string>> {
-  try {
-    return { authorization: `Bearer ${tokensIn(readFileSync(tokenFile))[0]}` };
-  } catch {
-    return {};
-  }
 }

@@ -30,9 +30,10 @@ class Cluster {
   #looks = 0;
 
   readonly admin = {
-    list: () => this.#list(),
-    add: (node: string) => this.#add(node),
-    remove: (node: string) => this.#remove(node),
+    members: (name: string, { node }: { readonly node: string }) => {
+      if (name === 'MemberAdd') return this.#add(node);
+      return name === 'MemberRemove' ? this.#remove(node) : this.#list();
+    },
   } as unknown as AdminClient;
 
   readonly commands = {
@@ -185,10 +186,7 @@ test('setting a priority, or moving leadership against one, prints when the prio
   });
   const commandsOf = (answer: Members) => ({
     ...cluster.commands,
-    admin: {
-      setPriority: async () => answer,
-      transfer: async () => answer,
-    } as unknown as AdminClient,
+    admin: { members: async () => answer } as unknown as AdminClient,
     printProgress: (line: string) => lines.push(line),
   });
   const due = list({ ...voter('node-2'), priority: 5, leads_in_seconds: 30 });

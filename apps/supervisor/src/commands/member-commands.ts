@@ -74,7 +74,7 @@ export async function addMember(
 async function admit(commands: MemberCommands, node: string): Promise<void> {
   commands.printProgress(`${node} is running; adding it to the members`);
   // Retry, because the node's processes may still be starting.
-  await retryTransient(() => commands.admin.add(node));
+  await retryTransient(() => commands.admin.members('MemberAdd', { node }));
   await untilVoter(commands, node);
   commands.printProgress(`${node} is a voter`);
 }
@@ -84,9 +84,9 @@ async function admit(commands: MemberCommands, node: string): Promise<void> {
  * its address: either a replacement node has taken it over, or clients must use the other gateways.
  */
 export async function removeMember(commands: MemberCommands, node: string): Promise<void> {
-  const { members } = await retryTransient(() => commands.admin.list());
+  const { members } = await retryTransient(() => commands.admin.members('MemberList', {}));
   if (members.some((each) => each.node === node)) {
-    await retryTransient(() => commands.admin.remove(node));
+    await retryTransient(() => commands.admin.members('MemberRemove', { node }));
     commands.printProgress(`${node} is no longer a member`);
   }
   const gatewaysBefore = await commands.gateways();
@@ -117,7 +117,7 @@ export async function replaceMember(commands: MemberCommands, node: string): Pro
 }
 
 export async function transferLeadership(commands: MemberCommands, node: string): Promise<void> {
-  const members = await retryTransient(() => commands.admin.transfer(node));
+  const members = await retryTransient(() => commands.admin.members('LeaderTransfer', { node }));
   commands.printProgress(`${members.leader ?? node} leads`);
   for (const line of leadershipForecast(members)) commands.printProgress(line);
 }
@@ -127,7 +127,9 @@ export async function setPriority(
   node: string,
   priority: number,
 ): Promise<void> {
-  const members = await retryTransient(() => commands.admin.setPriority(node, priority));
+  const members = await retryTransient(() =>
+    commands.admin.members('MemberPriority', { node, priority }),
+  );
   commands.printProgress(`the priority of ${node} is ${priority}`);
   const lines = leadershipForecast(members);
   if (lines.length === 0) {
@@ -162,7 +164,10 @@ const HELD_BACK_PHRASES: Readonly<Record<HeldBack, string>> = {
 };
 
 export async function listMembers(admin: AdminClient): Promise<string> {
-  const [members, { groups }] = await Promise.all([admin.list(), admin.status()]);
+  const [members, { groups }] = await Promise.all([
+    admin.members('MemberList', {}),
+    admin.status(),
+  ]);
   const faults = groups
     .flatMap((group) => group.members)
     .map((each) => [each.node, describeMemberFaults(each)]);
@@ -248,7 +253,7 @@ async function untilVoter({ admin, printProgress }: MemberCommands, node: string
 /** Returns undefined if the node is not a member, or after a transient error, as when there is no leader. */
 async function findMember(admin: AdminClient, node: string): Promise<Member | undefined> {
   try {
-    const { members } = await admin.list();
+    const { members } = await admin.members('MemberList', {});
     return members.find((each) => each.node === node);
   } catch (error) {
     if (error instanceof RefusedRequestError && TRANSIENT_CODES.has(error.code)) return undefined;

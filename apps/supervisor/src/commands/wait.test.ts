@@ -1,6 +1,6 @@
 /** Tests the `wait` command against a scripted gateway. */
 import { once } from 'node:events';
-import { createServer, type Server } from 'node:http';
+import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { ClusterState, ProcessEntry } from '../files/cluster-file.ts';
 import { requireStatusAccess, waitUntilReady, type WaitOutcome } from './wait.ts';
@@ -25,7 +25,7 @@ beforeEach(async () => {
   server = createServer((request, response) => {
     const groups = [{ commit_index: commitIndex, members: [member] }];
     if (request.url === '/readyz') response.writeHead(503).end('{"detail":"no"}');
-    else response.end(body?.() ?? JSON.stringify({ groups }));
+    else response.end(body?.() ?? JSON.stringify({ cluster_id: 'a', groups }));
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -50,6 +50,11 @@ beforeEach(async () => {
   };
 });
 afterEach(() => server.close());
+
+function refuse(response: ServerResponse): void {
+  response.writeHead(401, { 'content-type': 'application/problem+json' });
+  response.end(JSON.stringify({ status: 401, code: 'UNAUTHENTICATED' }));
+}
 
 const wait = (names: readonly string[], timeoutMs = 0): Promise<WaitOutcome> =>
   waitUntilReady({ names, timeoutMs }, () => Promise.resolve(state));
@@ -82,7 +87,7 @@ test('a storage need not catch up with writes made during the wait', async () =>
     const storage = { applied_index: applied, healthy: true };
     const groups = [{ commit_index: 10 + 100 * applied, members: [{ ...healthy, storage }] }];
     if (applied === 5) groups[0]!.commit_index = 10;
-    return JSON.stringify({ groups });
+    return JSON.stringify({ cluster_id: 'a', groups });
   };
   expect(await wait(['storage-1'], 10_000)).toEqual({ kind: 'ready' });
 });
@@ -129,7 +134,7 @@ test('a program that has taken the ports is not asked, and is named as the cause
 
 test('a gateway that requires credentials is not reported as absent', async () => {
   server.removeAllListeners('request');
-  server.on('request', (_request, response) => response.writeHead(401).end('{}'));
+  server.on('request', (_request, response) => refuse(response));
   const missing = [expect.stringMatching(/HTTP 401.*KVSTORE_CERT_FILE/)];
   expect(await wait(['storage-1'])).toEqual({ kind: 'late', missing });
 });
@@ -138,7 +143,7 @@ test('without credentials, a cluster of nodes can be waited for, and an upgrade 
   await requireStatusAccess(state);
   server.removeAllListeners('request');
   server.on('request', ({ url }, response) =>
-    response.writeHead(url === '/readyz' ? 200 : 401).end('{}'),
+    url === '/readyz' ? response.end() : refuse(response),
   );
   state = {
     ...state,

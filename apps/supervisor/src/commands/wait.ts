@@ -18,13 +18,14 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
-import { describeMemberFaults } from '@kvstore/contract';
-import type { ClusterStatus } from '@kvstore/contract';
+import { KvError } from '@kvstore/client';
+import { type ClusterStatus, describeMemberFaults } from '@kvstore/contract';
 import { CREDENTIALS_HINT } from './admin-client.ts';
 import { App, type ClusterState, type ProcessEntry } from '../files/cluster-file.ts';
 import { CommandError } from '../command-error.ts';
-import { askGateway, takenGatewayPortReason } from './gateway-request.ts';
-import { fetchNotReadyReason, problemDetail } from '../cluster/readiness.ts';
+import { callGateway } from './call-gateway.ts';
+import { takenGatewayPortReason } from './gateway-request.ts';
+import { fetchNotReadyReason } from '../cluster/readiness.ts';
 import { takenPortReason } from '../cluster/taken-ports.ts';
 
 export type WaitOutcome =
@@ -43,6 +44,7 @@ const REFUSAL_PREFIX = 'the gateways refuse the status request';
 const NOT_LISTENING = 'does not accept connections';
 const POLL_MS = 100;
 const REQUEST_TIMEOUT_MS = 2_000;
+const STATUS_TIMEOUTS = { gatewayMs: 1_000, answerMs: REQUEST_TIMEOUT_MS };
 
 type GroupStatus = ClusterStatus['groups'][number];
 
@@ -173,33 +175,24 @@ async function fetchGroupStatus({ gateways }: ClusterState): Promise<StatusResul
     why: takenGatewayPortReason(gateways) ?? 'no gateway answers',
   };
   for (const gateway of gateways) {
-    const answer = await askGateway(gateway, {
-      method: 'GET',
-      path: '/api/v1/admin/status?timeout=1s',
-      timeoutMs: REQUEST_TIMEOUT_MS,
-    });
-    const group = answer?.status === 200 ? parseGroupStatus(answer.body) : undefined;
-    if (group !== undefined) return { kind: 'answered', group };
-    if (answer?.status === 401 || answer?.status === 403) {
-      const why = `${REFUSAL_PREFIX} (HTTP ${answer.status}): ${CREDENTIALS_HINT}`;
-      failed = { kind: 'refused', why };
-    } else if (answer?.status === 503 && failed.kind === 'unanswered') {
-      failed = { kind: 'unanswered', why: problemDetail(answer.body) ?? failed.why };
+    try {
+      const reply = await callGateway(gateway, 'Status', {}, STATUS_TIMEOUTS);
+      const group = reply?.groups?.[0] as GroupStatus | undefined;
+      if (group !== undefined) return { kind: 'answered', group };
+    } catch (error) {
+      if (!(error instanceof KvError)) throw error;
+      const { status } = error.details;
+      if (status === 401 || status === 403) {
+        failed = {
+          kind: 'refused',
+          why: `${REFUSAL_PREFIX} (HTTP ${status}): ${CREDENTIALS_HINT}`,
+        };
+      } else if (status === 503 && failed.kind === 'unanswered') {
+        failed = { kind: 'unanswered', why: error.message };
+      }
     }
   }
   return failed;
-}
-
-/**
- * Parses a status reply. Returns undefined if the body is not one, as when a gateway is down and
- * another program answers on its port.
- */
-function parseGroupStatus(body: string): GroupStatus | undefined {
-  try {
-    return (JSON.parse(body) as Partial<ClusterStatus>).groups?.[0];
-  } catch {
-    return undefined;
-  }
 }
 
 /** Returns why a member's process is not ready, or undefined if it is. */

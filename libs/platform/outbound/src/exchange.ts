@@ -21,7 +21,7 @@ export interface HttpRequest {
 
 export type Reader<Answer> = (response: IncomingMessage) => Answer | Promise<Answer>;
 
-interface TextAnswer {
+export interface TextAnswer {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly text: string;

@@ -13,6 +13,7 @@ export {
 } from './certificates/validity.ts';
 export { certifiedOrigin } from './certified-origin.ts';
 export { discardBody, exchange, LimitError, readBody, textAnswer } from './exchange.ts';
+export type { HttpRequest, TextAnswer } from './exchange.ts';
 export { HttpClient } from './http-client.ts';
 export {
   AddressRefused,
