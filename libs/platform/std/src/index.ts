@@ -23,6 +23,31 @@ export { copyFromShared } from './shared-copy.ts';
 export { pooledBytes, pooledCopy } from './byte-pool.ts';
 export { ByteReader } from './byte-reader.ts';
 export { ByteWriter, compareBytes, DecodeError, equalBytes, plainBytes } from './bytes.ts';
+export { Field } from './field.ts';
+export {
+  checked,
+  constant,
+  converted,
+  copied,
+  emptyAsNone,
+  type Layout,
+  layout,
+  list,
+  listToEnd,
+  oneOf,
+  optional,
+  type Struct,
+  struct,
+  type StructValue,
+  type Union,
+  union,
+  type UnionValue,
+  unnamedAsNone,
+  type ValueOf,
+  type Variant,
+  variant,
+  zeroAsNone,
+} from './layout.ts';
 export { nextChain } from './chain.ts';
 export { Alarm } from './alarm.ts';
 export type { Clock, Timer, Timers } from './clock.ts';
