@@ -14,7 +14,7 @@
  *   3. Opening rewrites the newest slot with the same bytes. That slot may have been only in the
  *      page cache, and must be durable before the other one is overwritten.
  */
-import { ByteReader, ByteWriter } from '@kvstore/std';
+import { Field } from '@kvstore/std';
 import type { Disk } from '@kvstore/std';
 import { LogError } from '@kvstore/sequencer';
 import { createSlotFile, joinPath, openSlotFile } from './slot-file.ts';
@@ -103,14 +103,4 @@ function identityOf(label: string): SlotIdentity {
   return { magic: 'KVLOGMRK', label };
 }
 
-export function encodeSequence(sequence: number): Uint8Array {
-  return new ByteWriter(8).u64(sequence).finish();
-}
-
-/** Throws `DecodeError`. */
-export function decodeSequence(payload: Uint8Array): number {
-  const reader = new ByteReader(payload);
-  const sequence = reader.u64();
-  reader.end();
-  return sequence;
-}
+export const { encode: encodeSequence, decode: decodeSequence } = Field.u64;

@@ -2,9 +2,8 @@
  * The first 4 KiB of a segment file. They are written and synced before the file gets its final
  * name. The fields, in order, with their sizes in bytes:
  *
- *   magic (8) · version (2) · label (1 + n) · segment bytes (8) · first sequence (8) ·
- *   index, term and chain of the log's last entry when the segment was begun (24) ·
- *   [encryption header (`log-cipher.ts`), only in version 2] · zeros · CRC-32C (4) over all before it
+ *   magic (8) · version (2) · `PLAIN_FIELDS` · [encryption header (`log-cipher.ts`), only in version 2]
+ *   · zeros · CRC-32C (4) over all before it
  *
  * This checksum is also the segment's fingerprint, the seed for the checksums of its records. The
  * file is named after the sequence number of its first record. Sequence numbers count records in
@@ -14,16 +13,14 @@
 import {
   ByteReader,
   ByteWriter,
-  chain,
   crc32c,
   DecodeError,
-  decodeUtf8,
   encodeUtf8,
   equalBytes,
-  logIndex,
-  term,
+  Field,
+  struct,
+  type ValueOf,
 } from '@kvstore/std';
-import type { LogPosition } from '@kvstore/std';
 import {
   NO_CHAIN,
   readEncryptionHeader,
@@ -36,13 +33,16 @@ const MAGIC = encodeUtf8('KVLOGSEG');
 const VERSION_PLAIN = 1;
 const VERSION_ENCRYPTED = 2;
 
-export interface SegmentHeader {
+const PLAIN_FIELDS = struct({
   /** Names the cluster and group that own the log. */
-  readonly label: string;
-  readonly segmentBytes: number;
-  readonly firstSequence: number;
+  label: Field.text8,
+  segmentBytes: Field.u64,
+  firstSequence: Field.u64,
   /** The last entry before the segment at the time when the segment was begun. */
-  readonly previous: LogPosition;
+  previous: Field.logPosition,
+});
+
+export interface SegmentHeader extends ValueOf<typeof PLAIN_FIELDS> {
   /**
    * The encryption metadata, if the segment is encrypted. The file then stores `previous.chain`
    * only inside the encryption header, encrypted, and has `NO_CHAIN` in the plain field.
@@ -65,11 +65,9 @@ export function encodeHeader(header: SegmentHeader): EncodedHeader {
   const { previous, encryption } = header;
   const writer = new ByteWriter(SEGMENT_HEADER_BYTES);
   writer.raw(MAGIC).u16(encryption === undefined ? VERSION_PLAIN : VERSION_ENCRYPTED);
-  writer.bytes8(encodeUtf8(header.label));
-  writer.u64(header.segmentBytes).u64(header.firstSequence);
-  writer.u64(previous.index).u64(previous.term);
-  if (encryption === undefined) writer.u64(previous.chain);
-  else writeEncryptionHeader(writer.u64(NO_CHAIN), encryption);
+  const plainChain = encryption === undefined ? previous.chain : NO_CHAIN;
+  PLAIN_FIELDS.write(writer, { ...header, previous: { ...previous, chain: plainChain } });
+  if (encryption !== undefined) writeEncryptionHeader(writer, encryption);
   writer.raw(new Uint8Array(SEGMENT_HEADER_BYTES - 4 - writer.length));
   const fingerprint = crc32c(writer.view());
   return { bytes: writer.u32(fingerprint).finish(), fingerprint };
@@ -91,7 +89,7 @@ export function decodeHeader(bytes: Uint8Array): DecodedHeader {
     if (version !== VERSION_PLAIN && version !== VERSION_ENCRYPTED) {
       return { kind: 'foreign', reason: `format version ${version} is unknown to this program` };
     }
-    const fields = readFields(reader);
+    const fields = PLAIN_FIELDS.read(reader);
     const header =
       version === VERSION_PLAIN ? fields : { ...fields, encryption: readEncryptionHeader(reader) };
     return { kind: 'header', header, fingerprint };
@@ -99,19 +97,6 @@ export function decodeHeader(bytes: Uint8Array): DecodedHeader {
     if (error instanceof DecodeError) return { kind: 'bad', reason: error.message };
     throw error;
   }
-}
-
-function readFields(reader: ByteReader): SegmentHeader {
-  return {
-    label: decodeUtf8(reader.bytes8()),
-    segmentBytes: reader.u64(),
-    firstSequence: reader.u64(),
-    previous: {
-      index: logIndex(reader.u64()),
-      term: term(reader.u64()),
-      chain: chain(reader.u64()),
-    },
-  };
 }
 
 const NAME_DIGITS = 20;

@@ -4,28 +4,16 @@
  * leader uses them for back-pressure, for clock entries, and to decide how far the log may be
  * compacted.
  *
- * The encoded fields, in order:
- *
- *   u64  clusterTag
- *   u64  applied
- *   u64  durable
- *   u64  chain, at the index `applied`
- *   u64  nextDue in ms, or 0 if nothing expires
- *   u8   healthy
- *   u64  wallMs
- *   u64  needs, or 0 if unset
- *   u32  volume, u64 flushBytes and u64 mergeBytes, only with `space`
- *   u8   flags, only if one is set: 1 for `cannotFlush`, 2 for `pausesRemovals`
+ * A beacon is `FIXED_FIELDS`, `NEEDS`, `SPACE` if it is set, and a u8 of `Flag`s if one is set.
  */
 import {
   ByteReader,
   ByteWriter,
-  chain,
-  type Chain,
-  logIndex,
+  Field,
   type LogIndex,
-  logTimeMs,
-  type LogTimeMs,
+  struct,
+  type ValueOf,
+  zeroAsNone,
 } from '@kvstore/std';
 
 /**
@@ -37,21 +25,26 @@ export const STORAGE_SILENT_MS = 6_500;
 const SPACE_BYTES = 4 + 8 + 8;
 const Flag = { cannotFlush: 1, pausesRemovals: 2, all: 3 } as const;
 
-export interface Beacon {
+const FIXED_FIELDS = struct({
   /**
    * Identifies the cluster to which the data belongs. A storage sends no beacon until it knows its
    * cluster.
    */
-  readonly clusterTag: number;
-  readonly applied: LogIndex;
-  readonly durable: LogIndex;
-  readonly chain: Chain;
+  clusterTag: Field.u64,
+  applied: Field.logIndex,
+  durable: Field.logIndex,
+  /** The chain at the index `applied`. */
+  chain: Field.chain,
   /** When the earliest key, session or idempotency key expires. */
-  readonly nextDue: LogTimeMs | undefined;
+  nextDue: zeroAsNone(Field.logTime),
   /** Whether the storage is serving and can receive requests. */
-  readonly healthy: boolean;
+  healthy: Field.flag,
   /** The node's wall clock. Log time follows the clocks of a majority. */
-  readonly wallMs: number;
+  wallMs: Field.u64,
+});
+const NEEDS = zeroAsNone(Field.logIndex);
+
+export interface Beacon extends ValueOf<typeof FIXED_FIELDS> {
   /**
    * Set while this storage receives a snapshot: the first entry that it will pull afterwards. The
    * consensus logs retain entries from this index on, for a limited time.
@@ -66,24 +59,17 @@ export interface Beacon {
 }
 
 /** What a storage may need of its volume without any further write. */
-export interface BeaconSpace {
-  readonly volume: number;
-  readonly flushBytes: number;
-  readonly mergeBytes: number;
-}
+export type BeaconSpace = ValueOf<typeof SPACE>;
+const SPACE = struct({
+  volume: Field.u32,
+  flushBytes: Field.u64,
+  mergeBytes: Field.u64,
+});
 
 export function encodeBeacon(beacon: Beacon): Uint8Array {
-  const writer = new ByteWriter(58)
-    .u64(beacon.clusterTag)
-    .u64(beacon.applied)
-    .u64(beacon.durable)
-    .u64(beacon.chain)
-    .u64(beacon.nextDue ?? 0)
-    .u8(beacon.healthy ? 1 : 0)
-    .u64(beacon.wallMs)
-    .u64(beacon.needs ?? 0);
-  const { space } = beacon;
-  if (space !== undefined) writer.u32(space.volume).u64(space.flushBytes).u64(space.mergeBytes);
+  const writer = FIXED_FIELDS.write(new ByteWriter(), beacon);
+  NEEDS.write(writer, beacon.needs);
+  if (beacon.space !== undefined) SPACE.write(writer, beacon.space);
   const flags =
     (beacon.cannotFlush === true ? Flag.cannotFlush : 0) |
     (beacon.pausesRemovals === true ? Flag.pausesRemovals : 0);
@@ -93,30 +79,13 @@ export function encodeBeacon(beacon: Beacon): Uint8Array {
 
 export function decodeBeacon(body: Uint8Array): Beacon {
   const reader = new ByteReader(body);
-  const clusterTag = reader.u64();
-  const applied = logIndex(reader.u64());
-  const durable = logIndex(reader.u64());
-  const appliedChain = chain(reader.u64());
-  const due = reader.u64();
-  const healthy = reader.flag();
-  const wallMs = reader.u64();
-  const needed = reader.u64();
-  const space =
-    reader.remaining < SPACE_BYTES
-      ? undefined
-      : { volume: reader.u32(), flushBytes: reader.u64(), mergeBytes: reader.u64() };
+  const fixed = FIXED_FIELDS.read(reader);
+  const needs = NEEDS.read(reader);
+  const space = reader.remaining < SPACE_BYTES ? undefined : SPACE.read(reader);
   const flags = reader.remaining === 1 ? (body.at(-1) as number) : 0;
   if (flags === 0 || flags > Flag.all) reader.end();
-  const nextDue = due === 0 ? undefined : logTimeMs(due);
-  const needs = needed === 0 ? undefined : logIndex(needed);
   return {
-    clusterTag,
-    applied,
-    durable,
-    chain: appliedChain,
-    nextDue,
-    healthy,
-    wallMs,
+    ...fixed,
     needs,
     ...((flags & Flag.cannotFlush) !== 0 && { cannotFlush: true }),
     ...((flags & Flag.pausesRemovals) !== 0 && { pausesRemovals: true }),

@@ -5,7 +5,6 @@
  *   entry:      u64 index · u64 term · u8 kind · u64 chain · u32 length · body
  *   live:       u64 cluster tag · entry · u16 count · count × route
  *   archived:   u64 commit index · u16 count · count × entry
- *   pull:       u64 from · u32 max bytes
  *   pull reply: u64 cluster tag · u64 first index · archived
  *
  * A route says which storage sends a batch's outcomes to which gateway. There is one for each batch
@@ -19,14 +18,17 @@
 import {
   ByteReader,
   ByteWriter,
-  chain,
   type Chain,
+  chain,
   DecodeError,
+  Field,
   joinParts,
   logIndex,
   type LogIndex,
-  term,
+  struct,
   type Term,
+  term,
+  type ValueOf,
 } from '@kvstore/std';
 import { type BodyFormat, FrameKind } from './frame.ts';
 import { decodeRoute, encodeRoute, type OutcomeRoute } from './propose.ts';
@@ -99,21 +101,10 @@ export function decodeLive(body: Uint8Array): Live {
   return { clusterTag, entry, routes };
 }
 
-export interface Pull {
-  readonly from: LogIndex;
-  readonly maxBytes: number;
-}
+export type Pull = ValueOf<typeof PULL>;
+const PULL = struct({ from: Field.logIndex, maxBytes: Field.u32 });
 
-export function encodePull(pull: Pull): Uint8Array {
-  return new ByteWriter(12).u64(pull.from).u32(pull.maxBytes).finish();
-}
-
-export function decodePull(body: Uint8Array): Pull {
-  const reader = new ByteReader(body);
-  const pull = { from: logIndex(reader.u64()), maxBytes: reader.u32() };
-  reader.end();
-  return pull;
-}
+export const { encode: encodePull, decode: decodePull } = PULL;
 
 /** Consecutive committed entries. */
 export interface Archived {

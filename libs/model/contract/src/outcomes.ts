@@ -3,11 +3,18 @@
  * has applied the batches. The gateway can also request them from any storage.
  *
  *   outcomes: u64 session · u16 batches × (u64 batch number · u8 status · u32+batch outcome)
- *   query:    u64 session · u64 min index · u16 batches × u64 batch number
  *
  * A batch outcome is the state machine's own encoding, stored and sent as the same bytes.
  */
-import { ByteReader, ByteWriter, DecodeError, logIndex, type LogIndex } from '@kvstore/std';
+import {
+  ByteReader,
+  ByteWriter,
+  DecodeError,
+  Field,
+  list,
+  struct,
+  type ValueOf,
+} from '@kvstore/std';
 import { type BodyFormat, FrameKind } from './frame.ts';
 
 export const OutcomeStatus = {
@@ -68,27 +75,12 @@ function outcomeStatus(value: number): OutcomeStatus {
   throw new DecodeError('unknown outcome status');
 }
 
-export interface OutcomesQuery {
-  readonly session: number;
+export type OutcomesQuery = ValueOf<typeof OUTCOMES_QUERY>;
+const OUTCOMES_QUERY = struct({
+  session: Field.u64,
   /** The log index that the storage must have applied before it answers. */
-  readonly minIndex: LogIndex;
-  readonly batches: readonly number[];
-}
+  minIndex: Field.logIndex,
+  batches: list(Field.u16, Field.u64),
+});
 
-export function encodeOutcomesQuery(query: OutcomesQuery): Uint8Array {
-  const writer = ByteWriter.pooled(18 + 8 * query.batches.length)
-    .u64(query.session)
-    .u64(query.minIndex)
-    .u16(query.batches.length);
-  for (const batchNo of query.batches) writer.u64(batchNo);
-  return writer.finish();
-}
-
-export function decodeOutcomesQuery(body: Uint8Array): OutcomesQuery {
-  const reader = new ByteReader(body);
-  const session = reader.u64();
-  const minIndex = logIndex(reader.u64());
-  const batches = reader.list(reader.u16(), () => reader.u64());
-  reader.end();
-  return { session, minIndex, batches };
-}
+export const { encode: encodeOutcomesQuery, decode: decodeOutcomesQuery } = OUTCOMES_QUERY;

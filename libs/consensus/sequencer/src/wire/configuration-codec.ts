@@ -1,14 +1,7 @@
 /**
- * The binary encoding of a Raft configuration (the membership), in order:
- *
- *   u8 format
- *   voters, outgoing, learners, joining, removed: each is u16 ids × (u8+id)
- *   u16 priorities × (u8+id · u32 priority)
- *   u16 disks × (u8+id · u8+name), absent in format 1
- *
- * Here `u8+id` is a node id prefixed by its length, and `u16 items ×` is a count followed by that
- * many items. In a log entry, the common entry header comes first. `decodeConfiguration` throws
- * `DecodeError` if the bytes are malformed or the configuration is not valid.
+ * The binary encoding of a Raft configuration (the membership): a u8 format, `MEMBERS`, and from
+ * format 2 on `DISKS`. In a log entry, the common entry header comes first. `decodeConfiguration`
+ * throws `DecodeError` if the bytes are malformed or the configuration is not valid.
  */
 import { decodeConfigurationBody, encodeConfigurationBody } from '@kvstore/contract';
 import type { EntryHeader } from '@kvstore/contract';
@@ -22,24 +15,30 @@ import {
   ByteReader,
   ByteWriter,
   DecodeError,
-  encodeUtf8,
+  Field,
   isNodeId,
+  list,
   type NodeId,
+  struct,
 } from '@kvstore/std';
 
 const FORMAT = 2;
 
+const NODES = list(Field.u16, Field.nodeId);
+const MEMBERS = struct({
+  voters: NODES,
+  outgoing: NODES,
+  learners: NODES,
+  joining: NODES,
+  removed: NODES,
+  priorities: list(Field.u16, struct({ node: Field.nodeId, priority: Field.u32 })),
+});
+const DISKS = list(Field.u16, struct({ node: Field.nodeId, disk: Field.name8 }));
+
 export function encodeConfiguration(configuration: Configuration): Uint8Array {
-  const { voters, outgoing, learners, joining, removed, priorities, disks } = configuration;
   const writer = new ByteWriter().u8(FORMAT);
-  for (const nodes of [voters, outgoing, learners, joining, removed]) {
-    writer.u16(nodes.length);
-    for (const node of nodes) writer.bytes8(encodeUtf8(node));
-  }
-  writer.u16(priorities.length);
-  for (const { node, priority } of priorities) writer.bytes8(encodeUtf8(node)).u32(priority);
-  writer.u16(disks.length);
-  for (const { node, disk } of disks) writer.bytes8(encodeUtf8(node)).bytes8(encodeUtf8(disk));
+  MEMBERS.write(writer, configuration);
+  DISKS.write(writer, configuration.disks);
   return writer.finish();
 }
 
@@ -47,22 +46,7 @@ export function decodeConfiguration(bytes: Uint8Array): Configuration {
   const reader = new ByteReader(bytes);
   const format = reader.u8();
   if (format < 1 || format > FORMAT) throw new DecodeError('unknown configuration format');
-  const nodes = (): NodeId[] => reader.list(reader.u16(), decodeNode);
-  const configuration: Configuration = {
-    voters: nodes(),
-    outgoing: nodes(),
-    learners: nodes(),
-    joining: nodes(),
-    removed: nodes(),
-    priorities: reader.list(reader.u16(), () => ({
-      node: decodeNode(reader),
-      priority: reader.u32(),
-    })),
-    disks: reader.list(format === 1 ? 0 : reader.u16(), () => ({
-      node: decodeNode(reader),
-      disk: reader.name8(),
-    })),
-  };
+  const configuration = { ...MEMBERS.read(reader), disks: format === 1 ? [] : DISKS.read(reader) };
   reader.end();
   if (!isValidConfiguration(configuration)) throw new DecodeError('not a valid configuration');
   return configuration;

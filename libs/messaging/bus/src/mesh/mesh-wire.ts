@@ -7,11 +7,8 @@
  *   a<id>:         the answer
  *   n<id>:         the request had no subscriber
  *   i:             the sender's interest: its subscriptions, link address and known peers
- *
- *   interest: u8+process · endpoint · u8 peers × (u8+name · endpoint) · u16 subjects × u8+subject
- *   endpoint: u8+host · u16 port
  */
-import { ByteReader, ByteWriter, DecodeError, encodeUtf8 } from '@kvstore/std';
+import { converted, DecodeError, Field, type Layout, list, struct } from '@kvstore/std';
 import type { LinkEndpoint } from '../links/dial-link.ts';
 
 export const MeshKind = {
@@ -27,14 +24,6 @@ export interface MeshHeader {
   readonly kind: MeshKind;
   readonly id: number;
   readonly subject: string;
-}
-
-export interface Interest {
-  /** Distinguishes two processes with the same name. */
-  readonly processId: string;
-  readonly endpoint: LinkEndpoint;
-  readonly peers: ReadonlyMap<string, LinkEndpoint>;
-  readonly subjects: readonly string[];
 }
 
 const HEADER = /^([prani])([0-9a-z]{0,7}):(.*)$/;
@@ -55,35 +44,24 @@ export function decodeMeshHeader(name: string): MeshHeader {
   return { kind: kind as MeshKind, id: id === '' ? 0 : parseInt(id, 36), subject };
 }
 
-export function encodeInterest({ processId, endpoint, peers, subjects }: Interest): Uint8Array {
-  const announced = [...peers].slice(0, PEERS_MAX);
-  const writer = new ByteWriter(1_024).bytes8(encodeUtf8(processId));
-  writeEndpoint(writer, endpoint);
-  writer.u8(announced.length);
-  for (const [name, peerEndpoint] of announced)
-    writeEndpoint(writer.bytes8(encodeUtf8(name)), peerEndpoint);
-  writer.u16(subjects.length);
-  for (const subject of subjects) writer.bytes8(encodeUtf8(subject));
-  return writer.finish();
-}
+const ENDPOINT: Layout<LinkEndpoint> = struct({ host: Field.name8, port: Field.u16 });
 
-/** Throws `DecodeError`. */
-export function decodeInterest(bytes: Uint8Array): Interest {
-  const reader = new ByteReader(bytes);
-  const process = reader.name8();
-  const endpoint = readEndpoint(reader);
-  const announced = reader.list(reader.u8(), (each) => [each.name8(), readEndpoint(each)] as const);
-  const peers = new Map(announced);
-  if (peers.size < announced.length) throw new DecodeError('a peer is listed twice');
-  const subjects = reader.list(reader.u16(), (each) => each.name8());
-  reader.end();
-  return { processId: process, endpoint, peers, subjects };
-}
+const PEERS = converted(list(Field.u8, struct({ name: Field.name8, endpoint: ENDPOINT })), {
+  fromStored(announced): ReadonlyMap<string, LinkEndpoint> {
+    const peers = new Map(announced.map(({ name, endpoint }) => [name, endpoint]));
+    if (peers.size < announced.length) throw new DecodeError('a peer is listed twice');
+    return peers;
+  },
+  toStored: (peers) =>
+    [...peers].slice(0, PEERS_MAX).map(([name, endpoint]) => ({ name, endpoint })),
+});
 
-function writeEndpoint(writer: ByteWriter, { host, port }: LinkEndpoint): ByteWriter {
-  return writer.bytes8(encodeUtf8(host)).u16(port);
-}
+const INTEREST = struct({
+  /** Distinguishes two processes with the same name. */
+  processId: Field.text8,
+  endpoint: ENDPOINT,
+  peers: PEERS,
+  subjects: list(Field.u16, Field.text8),
+});
 
-function readEndpoint(reader: ByteReader): LinkEndpoint {
-  return { host: reader.name8(), port: reader.u16() };
-}
+export const { encode: encodeInterest, decode: decodeInterest } = INTEREST;
