@@ -98,8 +98,10 @@ export {
   unbindPosition,
 } from './operations/listings/bound-position.ts';
 export {
+  CURSOR_POINT,
   decodeCursor,
   encodeCursor,
+  RANGE_POSITION,
   unpinCursor,
   type ListingIdentity,
 } from './operations/listings/cursor.ts';
@@ -136,13 +138,7 @@ export { PageRoom } from './operations/listings/page-room.ts';
 export { readTimeOf } from './operations/time-field.ts';
 export { requestedReadPoint } from './operations/listings/read-point.ts';
 export { QueryRun, rangePages } from './operations/query-run.ts';
-export {
-  entriesQuery,
-  limitOf,
-  decodeReadPoint,
-  Scan,
-  encodeReadPoint,
-} from './operations/listings/scan.ts';
+export { entriesQuery, limitOf, Scan } from './operations/listings/scan.ts';
 export { Statistics } from './operations/listings/statistics.ts';
 export { timeOf } from './operations/time-field.ts';
 export { TimeLeft } from './operations/time-left.ts';

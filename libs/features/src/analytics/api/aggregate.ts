@@ -10,28 +10,30 @@
 import type { AggregateRequest, ReplyOf } from '@kvstore/api';
 import { refuse } from '@kvstore/contract';
 import {
+  CURSOR_POINT,
   decodeCursor,
+  decodeKey,
   encodeCursor,
   entriesQuery,
   type Handler,
-  type Pointer,
   parseJsonPointer,
-  decodeReadPoint,
+  type Pointer,
   readStoredJson,
   Scan,
   Statistics,
-  decodeKey,
   type Unreadable,
   valueAt,
-  encodeReadPoint,
 } from '@kvstore/service';
 import { RangeItemCursor, type RangeResult } from '@kvstore/state-machine';
-import { ByteReader, ByteWriter } from '@kvstore/std';
+import { Field, struct } from '@kvstore/std';
 
 type Reason = Unreadable | 'no_field' | 'not_a_number' | 'no_group';
 
 const GROUPS_MAX = 1_000;
 const GROUP_LENGTH_MAX = 256;
+
+/** What a cursor holds. */
+const POSITION = struct({ at: CURSOR_POINT, resumeAt: Field.bytes16 });
 
 export const aggregate: Handler<'Aggregate'> = async (request, context) => {
   const { prefix, revision, field, group_by: groupBy, cursor } = request;
@@ -43,7 +45,7 @@ export const aggregate: Handler<'Aggregate'> = async (request, context) => {
   // A paged request returns a cursor when its deadline is near (`isNearDeadline`).
   const shouldEndPage = (): boolean => request.paged && scan.isNearDeadline;
   // `at` is the state that all slices read, and `resumeAt` is the key at which the next one begins.
-  let { at, resumeAt } = cursor === '' ? query : decodeCursor(cursor, cursorScope, readPosition);
+  let { at, resumeAt } = cursor === '' ? query : decodeCursor(cursor, cursorScope, POSITION.decode);
   do {
     const slice: RangeResult = await scan.readSlice({ ...query, at, resumeAt });
     ({ at, resumeAt } = slice);
@@ -51,21 +53,10 @@ export const aggregate: Handler<'Aggregate'> = async (request, context) => {
     while (items.nextEntry()) totals.add(items);
     slice.release();
   } while (resumeAt !== undefined && !shouldEndPage());
-  const position = resumeAt && encodeReadPoint(new ByteWriter(), at).bytes16(resumeAt).finish();
+  const position = resumeAt && POSITION.encode({ at, resumeAt });
   const next_cursor = position && encodeCursor(cursorScope, position);
   return { ...totals.reply(), revision: at.revision, next_cursor };
 };
-
-/**
- * Decodes the position in a cursor: u64 revision · u64 log time · u16+key to resume at. The
- * revision and the log time identify the state that all pages read.
- */
-function readPosition(bytes: Uint8Array) {
-  const reader = new ByteReader(bytes);
-  const position = { at: decodeReadPoint(reader), resumeAt: reader.bytes16() };
-  reader.end();
-  return position;
-}
 
 class Totals {
   /** If undefined, values are only counted. */

@@ -11,19 +11,18 @@
 import type { UsageRequest } from '@kvstore/api';
 import {
   boundOf,
+  CURSOR_POINT,
   decodeCursor,
+  decodeKey,
   encodeCursor,
   type Handler,
-  validatedNamespace,
   limitOf,
   requestedReadPoint,
-  decodeReadPoint,
   Scan,
-  decodeKey,
-  encodeReadPoint,
+  validatedNamespace,
 } from '@kvstore/service';
-import type { ReadPoint, UsageGroup, UsageQuery, UsageResult } from '@kvstore/state-machine';
-import { ByteReader, ByteWriter, DecodeError, equalBytes } from '@kvstore/std';
+import type { UsageGroup, UsageQuery, UsageResult } from '@kvstore/state-machine';
+import { checked, equalBytes, Field, struct } from '@kvstore/std';
 
 const GROUPS_DEFAULT = 100;
 const GROUPS_MAX = 1_000;
@@ -38,13 +37,19 @@ const COUNT_MAX = 2 ** 52;
  */
 const NO_GROUP: UsageGroup = { name: new Uint8Array(0), keys: 0, bytes: 0 };
 
+const OPEN_GROUP = checked(
+  struct({ name: Field.bytes16, keys: Field.u64, bytes: Field.u64 }),
+  ({ keys, bytes }) =>
+    Math.max(keys, bytes) > COUNT_MAX ? 'a group larger than any store' : undefined,
+);
+
 /** Where a scan continues. */
-interface Position {
-  readonly at: ReadPoint;
-  readonly resumeAt: Uint8Array;
+const POSITION = struct({
+  at: CURSOR_POINT,
+  resumeAt: Field.bytes16,
   /** The last group so far. It may continue in the next slice. */
-  readonly openGroup: UsageGroup;
-}
+  openGroup: OPEN_GROUP,
+});
 
 interface NamedGroup {
   readonly name: string;
@@ -59,7 +64,7 @@ export const usage: Handler<'Usage'> = async (request, context) => {
   const cursorScope = ['usage', query.namespace, prefix, delimiter, request.revision];
   // The string is the advice in the error message if the scan exceeds its timeout.
   const scan = new Scan(request, context, 'raise it, or set paged and follow next_cursor');
-  const start = cursor === '' ? undefined : decodeCursor(cursor, cursorScope, decodePosition);
+  const start = cursor === '' ? undefined : decodeCursor(cursor, cursorScope, POSITION.decode);
   // A paged request returns a cursor when its deadline is near (`isNearDeadline`).
   const shouldEndPage = (): boolean => request.paged && scan.isNearDeadline;
 
@@ -81,7 +86,7 @@ export const usage: Handler<'Usage'> = async (request, context) => {
 
   let nextCursor: string | undefined;
   if (resumeAt === undefined) largest.add(openGroup);
-  else nextCursor = encodeCursor(cursorScope, encodePosition({ at, resumeAt, openGroup }));
+  else nextCursor = encodeCursor(cursorScope, POSITION.encode({ at, resumeAt, openGroup }));
   return {
     keys: largest.totalKeys,
     bytes: largest.totalBytes,
@@ -108,27 +113,6 @@ function queryOf(request: UsageRequest): UsageQuery {
     at: requestedReadPoint(request),
     resumeAt: undefined,
   };
-}
-
-/**
- * Encodes the position of a cursor: the read point, the key to resume at, and the open group's
- * name, key count and size.
- */
-function encodePosition({ at, resumeAt, openGroup }: Position): Uint8Array {
-  const writer = encodeReadPoint(new ByteWriter(), at).bytes16(resumeAt);
-  return writer.bytes16(openGroup.name).u64(openGroup.keys).u64(openGroup.bytes).finish();
-}
-
-function decodePosition(bytes: Uint8Array): Position {
-  const reader = new ByteReader(bytes);
-  const at = decodeReadPoint(reader);
-  const resumeAt = reader.bytes16();
-  const openGroup = { name: reader.bytes16(), keys: reader.u64(), bytes: reader.u64() };
-  reader.end();
-  if (Math.max(openGroup.keys, openGroup.bytes) > COUNT_MAX) {
-    throw new DecodeError('a group larger than any store');
-  }
-  return { at, resumeAt, openGroup };
 }
 
 /** Adds up all groups and keeps the largest ones. In a tie, the earlier group wins. */

@@ -1,21 +1,17 @@
-/**
- * Cursors of index queries.
- *
- *   position: u64 revision (0: current) · u64 log time (0: none) · u16+row to resume at, bound to the prefix
- */
+/** Cursors of index queries. Their position has the row to resume at, bound to the prefix. */
 import type { RequestOf } from '@kvstore/api';
 import {
   boundPositionAfter,
   boundPositionBefore,
   decodeCursor,
   encodeCursor,
-  validatedNamespace,
   type ListingIdentity,
+  RANGE_POSITION,
   unbindPosition,
   unpinCursor,
+  validatedNamespace,
 } from '@kvstore/service';
 import type { IndexQuery, ReadPoint } from '@kvstore/state-machine';
-import { ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
 
 type Request = RequestOf<'IndexQuery'>;
 
@@ -31,19 +27,14 @@ export function indexCursorPast(request: Request, at: ReadPoint, row: Uint8Array
 }
 
 function cursorOf(request: Request, at: ReadPoint, resumeAt: Uint8Array): string {
-  const writer = new ByteWriter(resumeAt.length + 18).u64(at.revision).u64(at.logTime ?? 0);
-  return encodeCursor(listingOf(request), writer.bytes16(resumeAt).finish());
+  return encodeCursor(listingOf(request), RANGE_POSITION.encode({ at, resumeAt }));
 }
 
 /** Decodes the cursor of the request. Throws `FailureException`. */
 export function positionOf(request: Request): Pick<IndexQuery, 'at' | 'resumeAt'> {
   return decodeCursor(request.cursor, listingOf(request), (bytes) => {
-    const reader = new ByteReader(bytes);
-    const revision = reader.u64() as Revision;
-    const logTime = (reader.u64() || undefined) as LogTimeMs | undefined;
-    const resumeAt = unbindPosition(reader.bytes16(), request.prefix);
-    reader.end();
-    return { at: revision === 0 ? undefined : { revision, logTime }, resumeAt };
+    const { at, resumeAt } = RANGE_POSITION.decode(bytes);
+    return { at, resumeAt: unbindPosition(resumeAt, request.prefix) };
   });
 }
 

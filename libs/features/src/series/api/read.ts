@@ -8,15 +8,14 @@
  */
 import type { SeriesGetRequest } from '@kvstore/api';
 import {
+  CURSOR_POINT,
   decodeCursor,
   encodeCursor,
   entriesQuery,
   type Handler,
   limitOf,
-  decodeReadPoint,
   refuseField,
   Scan,
-  encodeReadPoint,
 } from '@kvstore/service';
 import type { ReadPoint } from '@kvstore/state-machine';
 import { ByteReader, ByteWriter, DecodeError, parseDuration } from '@kvstore/std';
@@ -125,14 +124,14 @@ function bucketingOf({ step, aggregate }: SeriesGetRequest): Bucketing {
  * Layout: read point · u64 time · u16 skip (omitted if 0)
  */
 function encodePosition(at: ReadPoint, time: number, page: readonly Sample[]): Uint8Array {
-  const writer = encodeReadPoint(new ByteWriter(), at).u64(time);
+  const writer = CURSOR_POINT.write(new ByteWriter(), at).u64(time);
   const skip = page.filter((sample) => sample.time_ms === time).length;
   return (skip === 0 ? writer : writer.u16(skip)).finish();
 }
 
 function decodePosition(bytes: Uint8Array, range: TimeRange, reverse: boolean): Position {
   const reader = new ByteReader(bytes);
-  const [at, time] = [decodeReadPoint(reader), reader.u64()];
+  const [at, time] = [CURSOR_POINT.read(reader), reader.u64()];
   const skip = reader.remaining > 0 ? reader.u16() : 0;
   reader.end();
   if (time >= TIME_END_MS) throw new DecodeError('a time beyond all samples');

@@ -8,7 +8,16 @@
  */
 import { hash } from 'node:crypto';
 import { failure, FailureException } from '@kvstore/contract';
-import { ByteReader, DecodeError, type Revision } from '@kvstore/std';
+import type { ReadPoint } from '@kvstore/state-machine';
+import {
+  converted,
+  DecodeError,
+  Field,
+  type Layout,
+  revision,
+  struct,
+  zeroAsNone,
+} from '@kvstore/std';
 
 const DIGEST_BYTES = 8;
 /** A position holds at most two keys, or one row of an index. */
@@ -16,6 +25,22 @@ const POSITION_BYTES_MAX = 16 * 1024;
 /** A position in a range or an index begins with the revision and the log time of its first page. */
 const READ_POINT_BYTES = 16;
 const CURSOR = /^[A-Za-z0-9_-]+$/;
+
+/** The state that all pages of a listing read. */
+export const CURSOR_POINT: Layout<ReadPoint> = struct({
+  revision: Field.revision,
+  logTime: zeroAsNone(Field.logTime),
+});
+const CURRENT_STATE: ReadPoint = { revision: revision(0), logTime: undefined };
+
+/** The point of a cursor that can be unpinned. Undefined reads the current state. */
+export const OPTIONAL_CURSOR_POINT = converted(CURSOR_POINT, {
+  fromStored: (at) => (at.revision === 0 ? undefined : at),
+  toStored: (at) => at ?? CURRENT_STATE,
+});
+
+/** A position in a range or an index: the key or row at which the next page begins. */
+export const RANGE_POSITION = struct({ at: OPTIONAL_CURSOR_POINT, resumeAt: Field.bytes16 });
 
 /** The parameters that identify a listing. */
 export type ListingIdentity = readonly (string | number | boolean)[];
@@ -50,14 +75,6 @@ export function decodeCursor<Position>(
 export function unpinCursor(cursor: string, listing: ListingIdentity): string {
   const position = decodeCursor(cursor, listing, (bytes) => Uint8Array.from(bytes));
   return encodeCursor(listing, position.fill(0, 0, READ_POINT_BYTES));
-}
-
-/** Reads a position that is only a revision. Throws `DecodeError`. */
-export function readRevisionPosition(bytes: Uint8Array): Revision {
-  const reader = new ByteReader(bytes);
-  const revision = reader.u64() as Revision;
-  reader.end();
-  return revision;
 }
 
 function digestOf(listing: ListingIdentity, position: Uint8Array): Buffer {

@@ -1,15 +1,10 @@
 /** `History`: the versions of one key, newest first. */
 import type { Draft, Entry, HistoryRequest } from '@kvstore/api';
 import type { HistoryResult } from '@kvstore/state-machine';
-import { ByteWriter, type Revision } from '@kvstore/std';
+import { Field, type Revision } from '@kvstore/std';
 import { footprint } from '../../answers/footprint.ts';
 import { checkKey } from '../../kv/kv-input.ts';
-import {
-  decodeCursor,
-  encodeCursor,
-  type ListingIdentity,
-  readRevisionPosition,
-} from './cursor.ts';
+import { decodeCursor, encodeCursor, type ListingIdentity } from './cursor.ts';
 import { entryOf } from '../entry.ts';
 import { bytesOf, validatedNamespace, namespaceOf, readOptionsOf } from '../fields.ts';
 import type { Handler } from '../operation.ts';
@@ -29,7 +24,7 @@ export const history: Handler<'History'> = async (request, { client, memory, tim
   const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
   const entries: Draft<Entry>[] = [];
   // The next query reads the versions before this revision. Undefined starts with the newest.
-  let below = cursor === '' ? undefined : decodeCursor(cursor, listing, readRevisionPosition);
+  let below = cursor === '' ? undefined : decodeCursor(cursor, listing, Field.revision.decode);
   let oldest: Revision;
   do {
     const { limit, bytesMax } = room;
@@ -60,7 +55,7 @@ function footprintOfPage({ versions, attributions }: HistoryResult): number {
 
 /** The cursor of a page that begins with the version before `revision`. */
 export function historyCursor(request: HistoryRequest, revision: number): string {
-  return encodeCursor(listingOf(request), new ByteWriter(8).u64(revision).finish());
+  return encodeCursor(listingOf(request), Field.u64.encode(revision));
 }
 
 /** Identifies the listing to which a cursor belongs. */

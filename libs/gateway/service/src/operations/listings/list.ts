@@ -12,17 +12,16 @@
 import type { ListRequest } from '@kvstore/api';
 import { failure, FailureException, Limits } from '@kvstore/contract';
 import { RangeItemCursor, type RangeQuery, type RangeResult } from '@kvstore/state-machine';
-import {
-  assert,
-  ByteReader,
-  ByteWriter,
-  encodeUtf8,
-  type LogTimeMs,
-  type Revision,
-} from '@kvstore/std';
+import { assert, encodeUtf8 } from '@kvstore/std';
 import type { AnswerMemory } from '../../answers/answer-memory.ts';
 import { rangeFootprint } from '../../answers/footprint.ts';
-import { decodeCursor, encodeCursor, type ListingIdentity, unpinCursor } from './cursor.ts';
+import {
+  decodeCursor,
+  encodeCursor,
+  type ListingIdentity,
+  RANGE_POSITION,
+  unpinCursor,
+} from './cursor.ts';
 import { decodeKeys } from '../entry.ts';
 import { validatedNamespace, namespaceOf, readOptionsOf, refuseField } from '../fields.ts';
 import { type ListMessage, ListPage } from './list-page.ts';
@@ -52,7 +51,7 @@ export const list: Handler<'List'> = async (request, { client, memory, timeoutMs
   const { cursor } = request;
   const room = new PageRoom(request.limit);
   if (cursor === '') return pageOf(queryRun, query, room, listingIdentity, memory);
-  const { at, resumeAt } = decodeCursor(cursor, listingIdentity, readPosition);
+  const { at, resumeAt } = decodeCursor(cursor, listingIdentity, RANGE_POSITION.decode);
   try {
     return await pageOf(queryRun, { ...query, at, resumeAt }, room, listingIdentity, memory);
   } catch (error) {
@@ -73,7 +72,10 @@ function withResumeCursor(
   if (!(error instanceof FailureException)) return error;
   const { code, detail, extra } = error.failure;
   if (code !== 'REVISION_COMPACTED') return error;
-  const next_cursor = encodeCursor(listingIdentity, writePosition(undefined, resumeAt));
+  const next_cursor = encodeCursor(
+    listingIdentity,
+    RANGE_POSITION.encode({ at: undefined, resumeAt }),
+  );
   const detailWithRemedy = `${detail}; next_cursor continues at the current revision`;
   return new FailureException(
     failure(code, detailWithRemedy, { extra: { ...extra, next_cursor } }),
@@ -122,7 +124,7 @@ async function pageOf(
     // timing out.
   } while (!room.isFull && !queryRun.isNearDeadline);
   return new ListPage(query.namespace, parts, {
-    next_cursor: resumeAt && encodeCursor(listingIdentity, writePosition(at, resumeAt)),
+    next_cursor: resumeAt && encodeCursor(listingIdentity, RANGE_POSITION.encode({ at, resumeAt })),
     revision: at.revision,
     prefixes: query.delimiter && decodeKeys(parts.flatMap(({ prefixes }) => prefixes)),
   });
@@ -150,7 +152,7 @@ function cursorAfterKey(request: ListRequest, reply: ListMessage, key: Uint8Arra
   const resumeAt = reverse ? key : Buffer.concat([key, Uint8Array.of(0)]);
   if (every > 0) return cursorAfterPoint(listingIdentity, every, reply, resumeAt);
   const at = reply.stored?.parts[0]?.at;
-  return encodeCursor(listingIdentity, writePosition(at, resumeAt));
+  return encodeCursor(listingIdentity, RANGE_POSITION.encode({ at, resumeAt }));
 }
 
 /**
@@ -209,26 +211,4 @@ export function boundOf<Name extends string>(
 function listingIdentityOf(request: ListRequest): ListingIdentity {
   const { prefix, start, end, delimiter, reverse, revision } = request;
   return ['list', namespaceOf(request), prefix, start, end, delimiter, reverse, revision];
-}
-
-/**
- * Encodes, in this order: u64 revision (0: current), u64 log time (0: none), and the key to resume
- * at, prefixed with its u16 length. The three numbers take 18 bytes.
- */
-function writePosition(at: RangeQuery['at'], resumeAt: Uint8Array): Uint8Array {
-  const writer = ByteWriter.pooled(resumeAt.length + 18);
-  writer.u64(at?.revision ?? 0).u64(at?.logTime ?? 0);
-  return writer.bytes16(resumeAt).finish();
-}
-
-function readPosition(bytes: Uint8Array): {
-  readonly at: RangeQuery['at'];
-  readonly resumeAt: Uint8Array;
-} {
-  const reader = new ByteReader(bytes);
-  const revision = reader.u64() as Revision;
-  const logTime = (reader.u64() || undefined) as LogTimeMs | undefined;
-  const resumeAt = reader.bytes16();
-  reader.end();
-  return { at: revision === 0 ? undefined : { revision, logTime }, resumeAt };
 }

@@ -8,19 +8,14 @@
 import type { RevisionsRequest } from '@kvstore/api';
 import { FailureException } from '@kvstore/contract';
 import type { ChangePosition, ChangesResult } from '@kvstore/state-machine';
-import { ByteWriter, prefixEnd, type Revision } from '@kvstore/std';
+import { Field, prefixEnd, type Revision } from '@kvstore/std';
 import type { AnswerMemory } from '../../answers/answer-memory.ts';
 import { footprint } from '../../answers/footprint.ts';
 import { checkKey } from '../../kv/kv-input.ts';
 import { bytesOf, readOptionsOf, validatedNamespace } from '../fields.ts';
 import type { Handler } from '../operation.ts';
 import { QueryRun } from '../query-run.ts';
-import {
-  decodeCursor,
-  encodeCursor,
-  type ListingIdentity,
-  readRevisionPosition,
-} from './cursor.ts';
+import { decodeCursor, encodeCursor, type ListingIdentity } from './cursor.ts';
 import { PageRoom } from './page-room.ts';
 import { type RevisionSummary, RevisionSummaries } from './revision-summaries.ts';
 
@@ -37,7 +32,7 @@ export const revisions: Handler<'Revisions'> = async (request, { client, memory,
   if (refusal !== undefined) return refusal;
   const { limit } = new PageRoom(request.limit);
   const listing = listingOf(namespace, request);
-  const resumeAt = request.cursor && decodeCursor(request.cursor, listing, readRevisionPosition);
+  const resumeAt = request.cursor && decodeCursor(request.cursor, listing, Field.revision.decode);
   const run = new QueryRun(client, readOptionsOf(request), timeoutMs);
   const folder = new FolderChanges(run, memory, namespace, prefix);
   const current = await folder.currentRevision();
@@ -62,7 +57,7 @@ export const revisions: Handler<'Revisions'> = async (request, { client, memory,
   }
   const end =
     last > folder.oldest
-      ? { next_cursor: encodeCursor(listing, new ByteWriter(8).u64(last).finish()) }
+      ? { next_cursor: encodeCursor(listing, Field.u64.encode(last)) }
       : { oldest: folder.oldest };
   return { revisions: page.map(({ message }) => message), ...end, revision: current };
 };

@@ -4,13 +4,12 @@
  * deadline, or when its client disconnects. Slices that the caller keeps count against the
  * request's memory.
  *
- * The functions after `Scan` handle the request fields and cursors that these operations share.
+ * The functions after `Scan` handle the request fields that these operations share.
  */
 import { type ListRequest, newMessage, operationOf } from '@kvstore/api';
 import type { KvCluster, RequestStep } from '@kvstore/cluster-client';
 import { failure, FailureException } from '@kvstore/contract';
-import type { Query, RangeQuery, ReadPoint, ResultOf } from '@kvstore/state-machine';
-import type { ByteReader, ByteWriter, LogTimeMs, Revision } from '@kvstore/std';
+import type { Query, RangeQuery, ResultOf } from '@kvstore/state-machine';
 import { type ReadFields, readOptionsOf, refuseField } from '../fields.ts';
 import { rangeQueryOf } from './list.ts';
 import type { OperationContext } from '../operation.ts';
@@ -87,16 +86,6 @@ export function entriesQuery({
   revision,
 }: Pick<ListRequest, 'namespace' | 'prefix' | 'revision'>): RangeQuery {
   return rangeQueryOf({ ...newMessage(operationOf('List').request), namespace, prefix, revision });
-}
-
-/** Writes a read point into a cursor: the u64 revision, then the u64 log time, or 0 if there is none. */
-export function encodeReadPoint(writer: ByteWriter, at: ReadPoint): ByteWriter {
-  return writer.u64(at.revision).u64(at.logTime ?? 0);
-}
-
-export function decodeReadPoint(reader: ByteReader): ReadPoint {
-  const revision = reader.u64() as Revision;
-  return { revision, logTime: (reader.u64() || undefined) as LogTimeMs | undefined };
 }
 
 /** Validates the limit of a request. 0 selects the default. */

@@ -5,32 +5,31 @@
  * Invariant: all pages read the same revision, unless the cursor is unpinned (`unpinListCursor`).
  * Together they contain the keys at positions 0, N, 2N … (N = `every`), wherever the page breaks
  * fall. Keys that are not UTF-8 are left out: no request can name them as the bound of a part.
- *
- * A cursor holds a `Position`, encoded in this order:
- *
- *   u64  revision (0: current)
- *   u64  log time (0: none)
- *   u32  number of keys to skip
- *   u16  length of the key to resume at, followed by that key
  */
 import { isUtf8 } from 'node:buffer';
 import type { ListRequest, ReplyOf } from '@kvstore/api';
-import type { RangeQuery, RangeResult, ReadPoint } from '@kvstore/state-machine';
-import { ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
+import type { RangeQuery, RangeResult } from '@kvstore/state-machine';
+import { Field, type Revision, struct } from '@kvstore/std';
 import type { AnswerMemory } from '../../answers/answer-memory.ts';
 import { rangeFootprint } from '../../answers/footprint.ts';
-import { decodeCursor, encodeCursor, type ListingIdentity } from './cursor.ts';
+import {
+  decodeCursor,
+  encodeCursor,
+  type ListingIdentity,
+  OPTIONAL_CURSOR_POINT,
+} from './cursor.ts';
 import { refuseField } from '../fields.ts';
 import { ListPage } from './list-page.ts';
 import { PageRoom } from './page-room.ts';
 import type { QueryRun } from '../query-run.ts';
 
-interface Position {
-  readonly at: ReadPoint | undefined;
+/** What a cursor holds. */
+const POSITION = struct({
+  at: OPTIONAL_CURSOR_POINT,
   /** The number of keys to skip from `resumeAt` to reach the next split point. */
-  readonly skip: number;
-  readonly resumeAt: Uint8Array;
-}
+  skip: Field.u32,
+  resumeAt: Field.bytes16,
+});
 
 /**
  * Returns one page of split points. `baseListing` has the request's parameters other than `every`.
@@ -51,7 +50,8 @@ export async function splitPoints(
   const { limit: pointsMax } = new PageRoom(limit);
   // Each of these results holds exactly one key.
   const pointResults: RangeResult[] = [];
-  const start = cursor === '' ? { ...query, skip: 0 } : decodeCursor(cursor, listing, readPosition);
+  const start =
+    cursor === '' ? { ...query, skip: 0 } : decodeCursor(cursor, listing, POSITION.decode);
   let { at: readPoint, skip: keysToSkip, resumeAt } = start;
   do {
     // While keys remain to be skipped, the query reads up to that many, and they are discarded.
@@ -76,7 +76,7 @@ export async function splitPoints(
     {
       next_cursor:
         resumeAt &&
-        encodeCursor(listing, writePosition({ at: readPoint, skip: keysToSkip, resumeAt })),
+        encodeCursor(listing, POSITION.encode({ at: readPoint, skip: keysToSkip, resumeAt })),
       revision: readPoint.revision,
     },
     readPoint,
@@ -96,24 +96,7 @@ export function cursorAfterPoint(
   const listing = [...baseListing, every];
   // The last page has no cursor to take the read point from, so only its revision is known.
   const readPoint = next
-    ? decodeCursor(next, listing, readPosition).at
+    ? decodeCursor(next, listing, POSITION.decode).at
     : { revision: revision as Revision, logTime: undefined };
-  return encodeCursor(listing, writePosition({ at: readPoint, skip: every - 1, resumeAt }));
-}
-
-function writePosition({ at: readPoint, skip: keysToSkip, resumeAt }: Position): Uint8Array {
-  // The fixed-size fields take 8 + 8 + 4 + 2 = 22 bytes.
-  const writer = ByteWriter.pooled(resumeAt.length + 22);
-  writer.u64(readPoint?.revision ?? 0).u64(readPoint?.logTime ?? 0);
-  return writer.u32(keysToSkip).bytes16(resumeAt).finish();
-}
-
-function readPosition(bytes: Uint8Array): Position {
-  const reader = new ByteReader(bytes);
-  const revision = reader.u64() as Revision;
-  const logTime = (reader.u64() || undefined) as LogTimeMs | undefined;
-  const readPoint = revision === 0 ? undefined : { revision, logTime };
-  const position = { at: readPoint, skip: reader.u32(), resumeAt: reader.bytes16() };
-  reader.end();
-  return position;
+  return encodeCursor(listing, POSITION.encode({ at: readPoint, skip: every - 1, resumeAt }));
 }
