@@ -103,11 +103,10 @@ export type {
 export type { ActiveQuery, ActiveResult, StampedWrite } from './formats/active-query.ts';
 export {
   ACTIVE_LEVEL,
+  ACTIVE_POSITION,
   type ActivePosition,
   type ActiveState,
-  readActivePosition,
   readActiveState,
-  writeActivePosition,
   writeActiveState,
 } from './formats/active-state.ts';
 export { type IndexQuery, type IndexResult, writeIndexResultHead } from './formats/index-query.ts';
@@ -138,6 +137,7 @@ export type {
 } from './formats/mirror-control.ts';
 export {
   decodeMirrorItems,
+  MIRROR_ITEMS,
   type MirroredChange,
   type MirroredContent,
   type MirrorItem,

@@ -1,25 +1,27 @@
 /**
  * A quota and its stored form. The limits are the body of a definition. The usage is a record of its
  * own, which exists only while the namespace has a quota.
- *
- * In the formats, `·` separates consecutive fields, and `[…]` is present only if the flag before it
- * is 1. While the namespace's existing keys are being counted, the cursor is the next key to count.
- * `u16+cursor` is that key preceded by its length.
- *
- *   limits  for keys, then for bytes: u8 is limited · [u64 limit]
- *   usage   u64 keys · u64 bytes · u64 bytes of uploads · u8 is counting · [u16+cursor]
  */
 import type { DefinitionId } from '@kvstore/state-machine';
-import { ByteReader, ByteWriter, DecodeError } from '@kvstore/std';
+import {
+  copied,
+  DecodeError,
+  Field,
+  type Layout,
+  optional,
+  struct,
+  type ValueOf,
+} from '@kvstore/std';
 
 export const QUOTA_KIND = 'quota';
 
 /** An undefined field means no limit. */
-export interface QuotaLimits {
-  readonly keys: number | undefined;
+export type QuotaLimits = ValueOf<typeof LIMITS>;
+const LIMITS = struct({
+  keys: optional(Field.u64),
   /** Counts the bytes of keys and values. */
-  readonly bytes: number | undefined;
-}
+  bytes: optional(Field.u64),
+});
 
 export interface Quota {
   readonly namespace: string;
@@ -40,27 +42,19 @@ export interface QuotaUsage {
   cursor: Uint8Array | undefined;
 }
 
+const USAGE: Layout<QuotaUsage> = struct({
+  keys: Field.u64,
+  bytes: Field.u64,
+  uploadBytes: Field.u64,
+  cursor: optional(copied(Field.bytes16)),
+});
+
+export const { encode: encodeQuotaLimits, decode: decodeQuotaLimits } = LIMITS;
+export const { encode: encodeUsage, decode: decodeUsage } = USAGE;
+
 /** A namespace has at most one quota, so the definition's name is empty. */
 export function quotaId(namespace: string): DefinitionId {
   return { kind: QUOTA_KIND, namespace, name: '' };
-}
-
-export function encodeQuotaLimits({ keys, bytes }: QuotaLimits): Uint8Array {
-  const writer = new ByteWriter(18);
-  for (const limit of [keys, bytes]) {
-    if (limit === undefined) writer.u8(0);
-    else writer.u8(1).u64(limit);
-  }
-  return writer.finish();
-}
-
-/** Throws `DecodeError`. */
-export function decodeQuotaLimits(body: Uint8Array): QuotaLimits {
-  const reader = new ByteReader(body);
-  const limit = (): number | undefined => (reader.flag() ? reader.u64() : undefined);
-  const limits = { keys: limit(), bytes: limit() };
-  reader.end();
-  return limits;
 }
 
 /**
@@ -106,23 +100,7 @@ export function usedPercent({
   return Math.max(percent(keys, limits.keys), percent(bytes + uploadBytes, limits.bytes));
 }
 
-export function decodeUsage(stored: Uint8Array): QuotaUsage {
-  const reader = new ByteReader(stored);
-  const counts = { keys: reader.u64(), bytes: reader.u64(), uploadBytes: reader.u64() };
-  // Copy the cursor, because `bytes16` returns a view into the buffer of `stored`.
-  const cursor = reader.flag() ? new Uint8Array(reader.bytes16()) : undefined;
-  reader.end();
-  return { ...counts, cursor };
-}
-
 export function quotaOf(namespace: string, limits: QuotaLimits, usage: QuotaUsage): Quota {
   const { keys, bytes, uploadBytes, cursor } = usage;
   return { namespace, limits, keys, bytes, uploadBytes, isCounting: cursor !== undefined };
-}
-
-export function encodeUsage({ keys, bytes, uploadBytes, cursor }: QuotaUsage): Uint8Array {
-  const writer = new ByteWriter(32).u64(keys).u64(bytes).u64(uploadBytes);
-  if (cursor === undefined) writer.u8(0);
-  else writer.u8(1).bytes16(cursor);
-  return writer.finish();
 }

@@ -8,43 +8,31 @@
  *
  * The command affects the whole store: its namespace is used only for routing. A retried command is
  * refused, because the revision has already been reached.
- *
- * The encoded body is `to`, as a u64.
  */
-import { revision, type Revision } from '@kvstore/std';
+import { Field, struct, type ValueOf } from '@kvstore/std';
 import { rejected, RejectCode } from '../outcomes/outcome.ts';
-import { keyWriteBytesMax } from './wire-fields.ts';
-import type { WriteType } from './write-type.ts';
+import { COMMON_BYTES_MAX } from './wire-fields.ts';
+import { declaredCodec, type WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
 
-export interface AdvanceRevisionCommand extends Write {
-  readonly kind: 'advance-revision';
+const FIELDS = struct({
   /** The new current revision, which also becomes the oldest readable one. */
-  readonly to: Revision;
+  to: Field.revision,
+});
+
+export interface AdvanceRevisionCommand extends Write, ValueOf<typeof FIELDS> {
+  readonly kind: 'advance-revision';
 }
 
 /** Half of the safe integer range, which leaves the other half for later revisions. */
 export const ADVANCED_REVISION_MAX = 2 ** 52;
 const LEASED_KEYS_LEVEL = 8;
-/**
- * The command has no key. With an empty key and no conditions, `keyWriteBytesMax` counts only the
- * fields that all writes share.
- */
-const NO_KEY = new Uint8Array(0);
 
 export const advanceRevision: WriteType<AdvanceRevisionCommand> = {
   number: 18,
   requiredLevel: () => 6,
-  bytesMax: () => keyWriteBytesMax(NO_KEY, []),
-  encode: (writer, { to }) => void writer.u64(to),
-  decode: (reader, origin) => ({
-    kind: 'advance-revision',
-    ...origin,
-    idempotencyKey: undefined,
-    // Unused: a digest is compared only for a command with an idempotency key.
-    digest: 0,
-    to: revision(reader.u64()),
-  }),
+  bytesMax: () => COMMON_BYTES_MAX,
+  ...declaredCodec('advance-revision', FIELDS),
   // Returns the violated rule, or undefined if the command is valid.
   invalidReason: ({ to }) =>
     to > ADVANCED_REVISION_MAX ? 'a revision advances to 2^52 at most' : undefined,

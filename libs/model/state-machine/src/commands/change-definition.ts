@@ -1,58 +1,56 @@
 /**
  * Sets, deletes or claims a stored definition (`definition-table.ts`). The command's own namespace
  * is used only for routing: the definition's namespace is part of its id.
- *
- * The encoding, in order:
- *   1. The id.
- *   2. A u8 that is 1 if `ifVersion` follows as a u64, and otherwise 0.
- *   3. The u8 `Action`.
- *   4. For `set`: the body, with a u32 length. For `claim`: the holder, with a u8 length, and then
- *      `ttlMs` as a u64. For `delete`: nothing.
  */
 import {
   assertNever,
-  type ByteReader,
-  type ByteWriter,
-  DecodeError,
-  decodeUtf8,
-  encodeUtf8,
+  Field,
+  optional,
   type Revision,
+  struct,
+  union,
+  type ValueOf,
+  variant,
 } from '@kvstore/std';
 import { invalidTtl, isNamespace } from '../command-validity.ts';
 import { DefinitionKinds } from '../features/definition-kinds.ts';
 import {
   DEFINITION_BYTES_MAX,
+  DEFINITION_ID,
   type DefinitionId,
   DEFINITIONS_PER_KIND_MAX,
-  readDefinitionId,
-  writeDefinitionId,
 } from '../features/definition-table.ts';
 import { utf8Length } from '../records/fixed-fields.ts';
 import type { Keyspace } from '../keys/keyspace.ts';
 import { type Outcome, RejectCode, rejected } from '../outcomes/outcome.ts';
 import { keyWriteBytesMax } from './wire-fields.ts';
-import type { WriteType } from './write-type.ts';
+import { declaredCodec, type WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
 
-export type DefinitionChange =
-  | { readonly kind: 'set'; readonly body: Uint8Array }
+export type DefinitionChange = ValueOf<typeof CHANGE>;
+const CHANGE = union((number) => `unknown change of a definition ${number}`, {
+  set: variant(1, { body: Field.bytes32 }),
   /** If there is no such definition, nothing changes. */
-  | { readonly kind: 'delete' }
+  delete: variant(2, {}),
   /**
    * Takes a time-limited lock on the definition. Refused while another holder has an unexpired
    * claim. A claim by the current holder extends its claim.
    */
-  | { readonly kind: 'claim'; readonly holder: string; readonly ttlMs: number };
+  claim: variant(3, { holder: Field.text8, ttlMs: Field.u64 }),
+});
 
-export interface ChangeDefinitionCommand extends Write {
-  readonly kind: 'change-definition';
-  readonly id: DefinitionId;
+const FIELDS = struct({
+  id: DEFINITION_ID,
   /**
    * The version that the definition must have. 0 means that it must not exist, and undefined
    * matches any version.
    */
-  readonly ifVersion: number | undefined;
-  readonly change: DefinitionChange;
+  ifVersion: optional(Field.u64),
+  change: CHANGE,
+});
+
+export interface ChangeDefinitionCommand extends Write, ValueOf<typeof FIELDS> {
+  readonly kind: 'change-definition';
   /**
    * The feature level to encode the command with, from `levelOfChange`. The state machine computes
    * it again when it applies the command.
@@ -60,7 +58,7 @@ export interface ChangeDefinitionCommand extends Write {
   readonly level: number;
 }
 
-const Action = { set: 1, delete: 2, claim: 3 } as const;
+const CODEC = declaredCodec('change-definition', FIELDS);
 const NAME_BYTES_MAX = 255;
 /** An upper bound on the encoded size of the id, a holder and the numeric fields. */
 const FIELDS_BYTES_MAX = 4 * 256 + 32;
@@ -71,22 +69,8 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
   requiredLevel: ({ level }) => level,
   bytesMax: ({ change }) =>
     keyWriteBytesMax(change.kind === 'set' ? change.body : NO_BYTES, []) + FIELDS_BYTES_MAX,
-  encode(writer, { id, ifVersion, change }) {
-    writeDefinitionId(writer, id);
-    if (ifVersion === undefined) writer.u8(0);
-    else writer.u8(1).u64(ifVersion);
-    writeChange(writer, change);
-  },
-  decode: (reader, origin, level) => ({
-    kind: 'change-definition',
-    ...origin,
-    idempotencyKey: undefined,
-    digest: 0,
-    id: readDefinitionId(reader),
-    ifVersion: reader.flag() ? reader.u64() : undefined,
-    change: readChange(reader),
-    level,
-  }),
+  encode: CODEC.encode,
+  decode: (reader, origin, level) => ({ ...CODEC.decode(reader, origin), level }),
   invalidReason: (command, kinds) => invalidDefinitionChange(kinds, command),
   apply(keyspace, { id, ifVersion, change }) {
     const { definitions, revision } = keyspace;
@@ -173,24 +157,4 @@ export function invalidDefinitionChange(
     return `a definition has at most ${DEFINITION_BYTES_MAX} bytes`;
   }
   return kinds.byName(id.kind).invalidReason(id, change.body);
-}
-
-function writeChange(writer: ByteWriter, change: DefinitionChange): void {
-  writer.u8(Action[change.kind]);
-  if (change.kind === 'set') writer.bytes32(change.body);
-  if (change.kind === 'claim') writer.bytes8(encodeUtf8(change.holder)).u64(change.ttlMs);
-}
-
-function readChange(reader: ByteReader): DefinitionChange {
-  const action = reader.u8();
-  switch (action) {
-    case Action.set:
-      return { kind: 'set', body: reader.bytes32() };
-    case Action.delete:
-      return { kind: 'delete' };
-    case Action.claim:
-      return { kind: 'claim', holder: decodeUtf8(reader.bytes8()), ttlMs: reader.u64() };
-    default:
-      throw new DecodeError(`unknown change of a definition ${action}`);
-  }
 }

@@ -1,40 +1,29 @@
 /**
  * Drops history before a revision, as far as the rules allow (`retention.ts`). All namespaces that
  * share the log share their history; the command's namespace is used only for routing. Retrying the
- * command changes nothing, so it needs no idempotency key. The command's own part of the encoding
- * is a single field:
- *
- *   u64 revision
+ * command changes nothing, so it needs no idempotency key.
  */
-import { revision, type Revision } from '@kvstore/std';
+import { Field, struct, type ValueOf } from '@kvstore/std';
 import { rejected, RejectCode } from '../outcomes/outcome.ts';
-import { keyWriteBytesMax } from './wire-fields.ts';
-import type { WriteType } from './write-type.ts';
+import { COMMON_BYTES_MAX } from './wire-fields.ts';
+import { declaredCodec, type WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
 
-export interface CompactCommand extends Write {
-  readonly kind: 'compact';
+const FIELDS = struct({
   /** The oldest revision that can be read afterwards. */
-  readonly revision: Revision;
-}
+  revision: Field.revision,
+});
 
-const NO_KEY = new Uint8Array(0);
+export interface CompactCommand extends Write, ValueOf<typeof FIELDS> {
+  readonly kind: 'compact';
+}
 
 /** `number` identifies this kind of command in the log, and `requiredLevel` is the feature level that it needs. */
 export const compact: WriteType<CompactCommand> = {
   number: 12,
   requiredLevel: () => 3,
-  // The size bound of a write without a key or conditions is enough for this command.
-  bytesMax: () => keyWriteBytesMax(NO_KEY, []),
-  encode: (writer, command) => void writer.u64(command.revision),
-  decode: (reader, origin) => ({
-    kind: 'compact',
-    ...origin,
-    idempotencyKey: undefined,
-    // The digest is unused, because it only compares requests that have the same idempotency key.
-    digest: 0,
-    revision: revision(reader.u64()),
-  }),
+  bytesMax: () => COMMON_BYTES_MAX,
+  ...declaredCodec('compact', FIELDS),
   invalidReason: () => undefined,
   apply({ retention, revision: current }, command) {
     if (command.revision > current) {

@@ -1,44 +1,32 @@
 /**
  * Replaces the document of the access rules (`access-rules.ts`), unless it has changed since the
  * sender read it (compare-and-swap). The namespace is used only for routing.
- *
- *   u64 revision of the rules that it replaces (0: there are none) · u32+document
  */
-import type { Revision } from '@kvstore/std';
+import { Field, type Revision, struct, type ValueOf } from '@kvstore/std';
 import { ACCESS_DOCUMENT_BYTES_MAX } from '../access-rules.ts';
 import { utf8Length } from '../records/fixed-fields.ts';
 import { rejected, RejectCode } from '../outcomes/outcome.ts';
-import { keyWriteBytesMax } from './wire-fields.ts';
-import type { WriteType } from './write-type.ts';
+import { COMMON_BYTES_MAX } from './wire-fields.ts';
+import { declaredCodec, type WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
 
-export interface SetAccessCommand extends Write {
+const FIELDS = struct({
+  /** The revision of the rules that the command replaces, or 0 if there are none. */
+  replaces: Field.u64,
+  document: Field.bytes32,
+});
+
+export interface SetAccessCommand extends Write, ValueOf<typeof FIELDS> {
   readonly kind: 'set-access';
-  readonly replaces: number;
-  readonly document: Uint8Array;
 }
 
 const PRINCIPAL_BYTES_MAX = 255;
-/**
- * The command has no key. With an empty key and no conditions, `keyWriteBytesMax` counts only the
- * fields that all writes share.
- */
-const NO_KEY = new Uint8Array(0);
 
 export const setAccess: WriteType<SetAccessCommand> = {
   number: 19,
   requiredLevel: () => 7,
-  bytesMax: ({ document }) => keyWriteBytesMax(NO_KEY, []) + document.length,
-  encode: (writer, { replaces, document }) => void writer.u64(replaces).bytes32(document),
-  decode: (reader, origin) => ({
-    kind: 'set-access',
-    ...origin,
-    idempotencyKey: undefined,
-    // Unused: a digest is compared only for a command with an idempotency key.
-    digest: 0,
-    replaces: reader.u64(),
-    document: reader.bytes32(),
-  }),
+  bytesMax: ({ document }) => COMMON_BYTES_MAX + document.length,
+  ...declaredCodec('set-access', FIELDS),
   // Returns the violated rule, or undefined if the command is valid.
   invalidReason({ document, principal }) {
     if (utf8Length(principal) > PRINCIPAL_BYTES_MAX) return 'a principal has at most 255 bytes';

@@ -3,45 +3,29 @@
  * namespace is used only for routing.
  *
  * A limit is either set by an operator, or automatic: gateways derive it from the members' memory.
- *
- *   u64 `limit.bytes` · u8 `limit.isAutomatic` · u8 `ifAutomatic`
  */
+import { Field, struct, type ValueOf } from '@kvstore/std';
 import { WORK_LIMIT_LEVEL } from '../feature-level.ts';
-import {
-  readWorkLimit,
-  WORK_LIMIT_MAX,
-  WORK_LIMIT_MIN,
-  type WorkLimit,
-  writeWorkLimit,
-} from '../work/work-limit.ts';
-import { keyWriteBytesMax } from './wire-fields.ts';
-import type { WriteType } from './write-type.ts';
+import { WORK_LIMIT, WORK_LIMIT_MAX, WORK_LIMIT_MIN } from '../work/work-limit.ts';
+import { COMMON_BYTES_MAX } from './wire-fields.ts';
+import { declaredCodec, type WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
 
-export interface SetWorkLimitCommand extends Write {
-  readonly kind: 'set-work-limit';
-  readonly limit: WorkLimit;
+const FIELDS = struct({
+  limit: WORK_LIMIT,
   /** If true, the command does not replace a limit that an operator has set. */
-  readonly ifAutomatic: boolean;
-}
+  ifAutomatic: Field.flag,
+});
 
-const NO_KEY = new Uint8Array(0);
+export interface SetWorkLimitCommand extends Write, ValueOf<typeof FIELDS> {
+  readonly kind: 'set-work-limit';
+}
 
 export const setWorkLimit: WriteType<SetWorkLimitCommand> = {
   number: 33,
   requiredLevel: () => WORK_LIMIT_LEVEL,
-  bytesMax: () => keyWriteBytesMax(NO_KEY, []),
-  encode(writer, { limit, ifAutomatic }) {
-    writeWorkLimit(writer, limit).u8(Number(ifAutomatic));
-  },
-  decode: (reader, origin) => ({
-    kind: 'set-work-limit',
-    ...origin,
-    idempotencyKey: undefined,
-    digest: 0,
-    limit: readWorkLimit(reader),
-    ifAutomatic: reader.flag(),
-  }),
+  bytesMax: () => COMMON_BYTES_MAX,
+  ...declaredCodec('set-work-limit', FIELDS),
   // Returns the violated rule, or undefined if the command is valid.
   invalidReason: ({ limit }) =>
     limit.bytes < WORK_LIMIT_MIN || limit.bytes > WORK_LIMIT_MAX

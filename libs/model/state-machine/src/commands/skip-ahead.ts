@@ -6,39 +6,25 @@
  * Moving the revision drops all history. Keys are kept. Unlike `advance-revision`, this command
  * does not require an empty store, so clients that write during a restore cannot make it fail. The
  * namespace is used only for routing.
- *
- *   u64 revision · u64 id base
  */
-import { revision, type Revision } from '@kvstore/std';
+import { Field, struct, type ValueOf } from '@kvstore/std';
 import { ID_BASE_LEVEL, ID_BASE_MAX } from '../ids.ts';
 import { ADVANCED_REVISION_MAX } from './advance-revision.ts';
-import { keyWriteBytesMax } from './wire-fields.ts';
-import type { WriteType } from './write-type.ts';
+import { COMMON_BYTES_MAX } from './wire-fields.ts';
+import { declaredCodec, type WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
 
-export interface SkipAheadCommand extends Write {
-  readonly kind: 'skip-ahead';
-  readonly revision: Revision;
-  readonly idBase: number;
-}
+const FIELDS = struct({ revision: Field.revision, idBase: Field.u64 });
 
-const NO_KEY = new Uint8Array(0);
+export interface SkipAheadCommand extends Write, ValueOf<typeof FIELDS> {
+  readonly kind: 'skip-ahead';
+}
 
 export const skipAhead: WriteType<SkipAheadCommand> = {
   number: 30,
   requiredLevel: () => ID_BASE_LEVEL,
-  // The command has no key and no conditions, so the bound for a write without them is enough.
-  bytesMax: () => keyWriteBytesMax(NO_KEY, []),
-  encode: (writer, command) => void writer.u64(command.revision).u64(command.idBase),
-  decode: (reader, origin) => ({
-    kind: 'skip-ahead',
-    ...origin,
-    idempotencyKey: undefined,
-    // A digest of the request is needed only with an idempotency key.
-    digest: 0,
-    revision: revision(reader.u64()),
-    idBase: reader.u64(),
-  }),
+  bytesMax: () => COMMON_BYTES_MAX,
+  ...declaredCodec('skip-ahead', FIELDS),
   invalidReason: (command) =>
     command.revision > ADVANCED_REVISION_MAX || command.idBase > ID_BASE_MAX
       ? 'revisions and ids skip to 2^52 at most'

@@ -5,40 +5,33 @@
  * checks.
  *
  * Retrying this command begins another upload. An incomplete upload is removed after an hour.
- *
- *   u16+key · conditions · u64 bytes of the value (0: not known yet)
  */
+import { Field, struct, type ValueOf } from '@kvstore/std';
 import { invalidKey } from '../command-validity.ts';
 import { refusedByConditions } from '../keys/conditions.ts';
 import { growthOf, keyGrowthOf } from '../keys/key-change.ts';
 import { UPLOAD_BYTES_MAX, uploadOutcome, uploadsFull } from '../uploads/uploads.ts';
-import { keyWriteBytesMax, readConditions, readKey, writeConditions } from './wire-fields.ts';
-import type { WriteType } from './write-type.ts';
-import type { SingleKeyWrite } from './write.ts';
+import { CONDITIONS, KEY, keyWriteBytesMax } from './wire-fields.ts';
+import { declaredCodec, type WriteType } from './write-type.ts';
+import type { Write } from './write.ts';
 
-export interface UploadBeginCommand extends SingleKeyWrite {
+const FIELDS = struct({
+  key: KEY,
+  conditions: CONDITIONS,
+  /** The size of the value, or 0 if it is not known yet. */
+  bytes: Field.u64,
+});
+
+export interface UploadBeginCommand extends Write, ValueOf<typeof FIELDS> {
   readonly kind: 'upload-begin';
   readonly idempotencyKey: undefined;
-  readonly bytes: number;
 }
 
 export const uploadBegin: WriteType<UploadBeginCommand> = {
   number: 14,
   requiredLevel: () => 5,
   bytesMax: ({ key, conditions }) => keyWriteBytesMax(key, conditions),
-  encode(writer, { key, conditions, bytes }) {
-    writer.bytes16(key);
-    writeConditions(writer, conditions);
-    writer.u64(bytes);
-  },
-  decode(reader, { principal, namespace }) {
-    // The digest only serves to compare requests with the same idempotency key. This command has no
-    // such key, so 0 is a placeholder.
-    const write = { namespace, principal, idempotencyKey: undefined, digest: 0 };
-    const key = readKey(reader);
-    const conditions = readConditions(reader);
-    return { kind: 'upload-begin', ...write, key, conditions, bytes: reader.u64() };
-  },
+  ...declaredCodec('upload-begin', FIELDS),
   // Returns the violated rule, or undefined if the command is valid.
   invalidReason: ({ key, bytes }) =>
     invalidKey(key) ??

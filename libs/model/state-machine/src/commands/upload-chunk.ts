@@ -1,40 +1,31 @@
 /**
  * Adds the next chunk to an upload. A duplicate or out-of-order chunk is ignored. The outcome
  * reports how many chunks are stored, so that the missing ones can be resent.
- *
- *   u64 upload · u32 n · u32+bytes
  */
+import { Field, struct, type ValueOf } from '@kvstore/std';
 import { quotaChargeOf, CHUNK_BYTES_MAX, UPLOAD_CHUNKS_MAX } from '../uploads/upload-table.ts';
 import { uploadNotFound, uploadOutcome, uploadsFull } from '../uploads/uploads.ts';
-import { keyWriteBytesMax } from './wire-fields.ts';
-import type { WriteType } from './write-type.ts';
+import { COMMON_BYTES_MAX } from './wire-fields.ts';
+import { declaredCodec, type WriteType } from './write-type.ts';
 import type { Write } from './write.ts';
 
-const NO_KEY = new Uint8Array(0);
+const FIELDS = struct({
+  upload: Field.u64,
+  /** The index of the chunk, starting at 0. */
+  n: Field.u32,
+  bytes: Field.bytes32,
+});
 
-export interface UploadChunkCommand extends Write {
+export interface UploadChunkCommand extends Write, ValueOf<typeof FIELDS> {
   readonly kind: 'upload-chunk';
   readonly idempotencyKey: undefined;
-  readonly upload: number;
-  /** The index of the chunk, starting at 0. */
-  readonly n: number;
-  readonly bytes: Uint8Array;
 }
 
 export const uploadChunk: WriteType<UploadChunkCommand> = {
   number: 15,
   requiredLevel: () => 5,
-  // The size bound of a write without a key and conditions, plus the chunk.
-  bytesMax: ({ bytes }) => keyWriteBytesMax(NO_KEY, []) + bytes.length,
-  encode(writer, { upload, n, bytes }) {
-    writer.u64(upload).u32(n).bytes32(bytes);
-  },
-  decode(reader, { principal, namespace }) {
-    // The digest is 0 because it matters only with an idempotency key, which a chunk never has.
-    const write = { namespace, principal, idempotencyKey: undefined, digest: 0 };
-    const chunk = { upload: reader.u64(), n: reader.u32(), bytes: reader.bytes32() };
-    return { kind: 'upload-chunk', ...write, ...chunk };
-  },
+  bytesMax: ({ bytes }) => COMMON_BYTES_MAX + bytes.length,
+  ...declaredCodec('upload-chunk', FIELDS),
   // Returns the rule that the chunk violates, if any.
   invalidReason({ n, bytes }) {
     if (n >= UPLOAD_CHUNKS_MAX) return `an upload has at most ${UPLOAD_CHUNKS_MAX} chunks`;

@@ -27,9 +27,10 @@ import {
   decodeUtf8,
   encodeName,
   encodeUtf8,
+  layout,
   logTimeMs,
-  type Revision,
   revision,
+  type Revision,
   xxh32,
 } from '@kvstore/std';
 import {
@@ -64,7 +65,7 @@ const TAGS_MAX = 16;
 /** A name of up to 64 bytes and a value of up to 256, each after its length prefix. */
 const TAG_BYTES_MAX = 1 + 64 + 2 + 256;
 /** An upper bound on the size of the principal, namespace, idempotency key and length prefixes. */
-const COMMON_BYTES_MAX = 600;
+export const COMMON_BYTES_MAX = 600;
 const NO_BYTES = new Uint8Array(0);
 
 export function writeIdempotencyKey(writer: ByteWriter, idempotencyKey: string | undefined): void {
@@ -75,6 +76,9 @@ export function readIdempotencyKey(reader: ByteReader): string | undefined {
   const length = reader.u8();
   return length === 0 ? undefined : decodeUtf8(reader.raw(length));
 }
+
+export const KEY = layout({ read: readKey, write: (writer, key) => writer.bytes16(key) });
+export const CONDITIONS = layout({ read: readConditions, write: writeConditions });
 
 export function readKey(reader: ByteReader): Uint8Array {
   const key = reader.bytes16();

@@ -2,7 +2,7 @@
  * The interface that each kind of write implements in its own file. `commands/writes.ts` lists
  * them. All writes begin with the same fields, and each kind encodes the rest itself.
  */
-import type { ByteReader, ByteWriter } from '@kvstore/std';
+import { type ByteReader, type ByteWriter, type Layout } from '@kvstore/std';
 import type { DefinitionKinds } from '../features/definition-kinds.ts';
 import type { Keyspace } from '../keys/keyspace.ts';
 import type { Outcome } from '../outcomes/outcome.ts';
@@ -28,3 +28,23 @@ export interface WriteType<Command extends Write> {
 }
 
 export type Origin = Pick<Write, 'principal' | 'namespace'>;
+
+/**
+ * The `encode` and `decode` of a write whose own part is `fields`. Such a write has no idempotency
+ * key, and so needs no digest.
+ */
+export function declaredCodec<const Kind extends string, Fields extends object>(
+  kind: Kind,
+  fields: Layout<Fields>,
+) {
+  return {
+    encode: (writer: ByteWriter, request: Fields): void => void fields.write(writer, request),
+    decode: (reader: ByteReader, origin: Origin) => ({
+      kind,
+      ...origin,
+      idempotencyKey: undefined,
+      digest: 0,
+      ...fields.read(reader),
+    }),
+  };
+}

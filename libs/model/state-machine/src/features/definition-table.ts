@@ -3,29 +3,13 @@
  * feature understands the body. They are not keys: they take no revision, and no list or watch sees
  * them. A claim is a time-limited lock on a definition.
  *
- * In the formats below, `·` means "followed by", and `u8+x` is a u8 length followed by the bytes of
- * x. The claim's expiry is present only if its holder is not empty.
- *
- *   definition  id · u64 version · u64 changed at · u8+claim holder · [u64 claim expiry] · u32+body
- *   id          u8+kind · u8+namespace · u8+name
- *   totals      u64 last version · u8 kinds × (u8+kind · u32 definitions)
- *
- * `totals` is one record for the whole table: the version counter, and the count of each kind.
- *
  * Invariants
  *   1. Each change takes the next version of one counter. No version is reused, even after a
  *      delete, so a compare-and-set fails after any other change, including a claim.
  *   2. The number of definitions is limited for each kind, so that no feature can use up the
  *      capacity of another.
  */
-import {
-  ByteReader,
-  ByteWriter,
-  decodeUtf8,
-  encodeUtf8,
-  logTimeMs,
-  type LogTimeMs,
-} from '@kvstore/std';
+import { Field, list, struct, unnamedAsNone, type ValueOf } from '@kvstore/std';
 import { after } from '../expiry/log-time.ts';
 import { DEFINITION_TOTALS_KEY, definitionBounds, definitionKey } from '../keys/ordered-keys.ts';
 import type { OrderedStore } from '../keys/ordered-store.ts';
@@ -36,32 +20,44 @@ export const DEFINITION_BYTES_MAX = 64 * 1024;
 export const DEFINITIONS_PER_KIND_MAX = 10_000;
 const KINDS_MAX = 32;
 
-export interface DefinitionId {
+export type DefinitionId = ValueOf<typeof DEFINITION_ID>;
+export const DEFINITION_ID = struct({
   /** The feature that owns the definition. A kind has the same syntax as a namespace. */
-  readonly kind: string;
+  kind: Field.text8,
   /** Empty if the definition applies to the whole store. */
-  readonly namespace: string;
+  namespace: Field.text8,
   /** At most 255 bytes. May be empty. */
-  readonly name: string;
-}
+  name: Field.text8,
+});
 
-export interface Definition {
-  readonly id: DefinitionId;
-  readonly version: number;
-  readonly changedAt: LogTimeMs;
+export type Definition = ValueOf<typeof DEFINITION>;
+const DEFINITION = struct({
+  id: DEFINITION_ID,
+  version: Field.u64,
+  changedAt: Field.logTime,
   /** The last claim, which may have expired. */
-  readonly claim: { readonly holder: string; readonly expiresAt: LogTimeMs } | undefined;
-  readonly body: Uint8Array;
-}
+  claim: unnamedAsNone(struct({ holder: Field.text8, expiresAt: Field.logTime })),
+  body: Field.bytes32,
+});
 
 /** A definition as a read returns it. `state` is not part of the stored record. */
-export interface FoundDefinition extends Definition {
+export type FoundDefinition = ValueOf<typeof FOUND_DEFINITION>;
+export const FOUND_DEFINITION = struct({
+  ...DEFINITION.fields,
   /**
    * The state that the feature maintains for this definition, as encoded by
    * `DefinitionKind.encodeStatus`. Empty for most kinds.
    */
-  readonly state: Uint8Array;
-}
+  state: Field.bytes16,
+});
+
+/** One record for the whole table: the version counter, and the count of each kind. */
+const TOTALS = struct({
+  lastVersion: Field.u64,
+  counts: list(Field.u8, struct({ kind: Field.text8, count: Field.u32 })),
+});
+
+export const decodeDefinition = DEFINITION.decode;
 
 export class DefinitionTable {
   readonly #store: OrderedStore;
@@ -75,12 +71,9 @@ export class DefinitionTable {
     this.#systemState = state;
     const totals = store.get(DEFINITION_TOTALS_KEY);
     if (totals === undefined) return;
-    const reader = new ByteReader(totals);
-    this.#lastVersion = reader.u64();
-    for (let left = reader.u8(); left > 0; left--) {
-      this.#countsByKind.set(decodeUtf8(reader.bytes8()), reader.u32());
-    }
-    reader.end();
+    const { lastVersion, counts } = TOTALS.decode(totals);
+    this.#lastVersion = lastVersion;
+    for (const { kind, count } of counts) this.#countsByKind.set(kind, count);
   }
 
   /** The body is a view, valid until the next write. */
@@ -141,9 +134,7 @@ export class DefinitionTable {
     // A restore raises `idBase`, so that versions from before the restore are not reused.
     const version = Math.max(this.#lastVersion, this.#systemState.idBase) + 1;
     this.#lastVersion = version;
-    const writer = new ByteWriter(definition.body.length + 128);
-    writeDefinition(writer, { ...definition, version });
-    this.#store.put(keyOf(definition.id), writer.finish());
+    this.#store.put(keyOf(definition.id), DEFINITION.encode({ ...definition, version }));
     this.#saveTotals(definition.id.kind, countChange);
     return version;
   }
@@ -152,46 +143,12 @@ export class DefinitionTable {
     const count = (this.#countsByKind.get(kind) ?? 0) + countChange;
     if (count === 0) this.#countsByKind.delete(kind);
     else this.#countsByKind.set(kind, count);
-    const writer = new ByteWriter().u64(this.#lastVersion).u8(this.#countsByKind.size);
-    for (const [name, each] of this.#countsByKind) writer.bytes8(encodeUtf8(name)).u32(each);
-    this.#store.put(DEFINITION_TOTALS_KEY, writer.finish());
+    const counts = Array.from(this.#countsByKind, ([name, each]) => ({ kind: name, count: each }));
+    const totals = TOTALS.encode({ lastVersion: this.#lastVersion, counts });
+    this.#store.put(DEFINITION_TOTALS_KEY, totals);
   }
 }
 
 function keyOf({ kind, namespace, name }: DefinitionId): Uint8Array {
   return definitionKey([kind, namespace, name]);
-}
-
-export function writeDefinitionId(writer: ByteWriter, id: DefinitionId): void {
-  writer.bytes8(encodeUtf8(id.kind)).bytes8(encodeUtf8(id.namespace)).bytes8(encodeUtf8(id.name));
-}
-
-export function readDefinitionId(reader: ByteReader): DefinitionId {
-  const text = (): string => decodeUtf8(reader.bytes8());
-  return { kind: text(), namespace: text(), name: text() };
-}
-
-export function writeDefinition(writer: ByteWriter, definition: Definition): void {
-  const { id, version, changedAt, claim, body } = definition;
-  writeDefinitionId(writer, id);
-  writer.u64(version).u64(changedAt);
-  writer.bytes8(encodeUtf8(claim?.holder ?? ''));
-  if (claim !== undefined) writer.u64(claim.expiresAt);
-  writer.bytes32(body);
-}
-
-export function readDefinition(reader: ByteReader): Definition {
-  const id = readDefinitionId(reader);
-  const [version, changedAt] = [reader.u64(), logTimeMs(reader.u64())];
-  const holder = decodeUtf8(reader.bytes8());
-  const claim = holder === '' ? undefined : { holder, expiresAt: logTimeMs(reader.u64()) };
-  return { id, version, changedAt, claim, body: reader.bytes32() };
-}
-
-/** Throws `DecodeError`. */
-export function decodeDefinition(bytes: Uint8Array): Definition {
-  const reader = new ByteReader(bytes);
-  const definition = readDefinition(reader);
-  reader.end();
-  return definition;
 }

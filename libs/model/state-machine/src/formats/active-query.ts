@@ -13,30 +13,29 @@
  *   3. The state is read, and acknowledges B.
  *   4. The peer gets A with that acknowledgement, sees no conflict, and overwrites B with A.
  *
- *   query:  u8+namespace (empty: all) · u8 has a position · [position]
  *   result: u8 count × state · u16 count × write · position · u8 more
  *   write:  u64 stamp · u16+key · u32+stored record (empty: none)
  */
-import { type ByteReader, type ByteWriter, decodeUtf8, encodeUtf8 } from '@kvstore/std';
+import { type ByteReader, constant, Field, optional, struct, type ValueOf } from '@kvstore/std';
 import { decodeRecord, type StoredRecord } from '../records/stored-record.ts';
 import {
+  ACTIVE_POSITION,
   type ActivePosition,
   type ActiveState,
-  readActivePosition,
   readActiveState,
-  writeActivePosition,
 } from './active-state.ts';
 
-export interface ActiveQuery {
-  readonly kind: 'active';
+export type ActiveQuery = ValueOf<typeof ACTIVE_QUERY>;
+export const ACTIVE_QUERY = struct({
+  kind: constant('active'),
   /** Empty means all namespaces. */
-  readonly namespace: string;
+  namespace: Field.text8,
   /**
    * The position in this region's outgoing stream after which writes are returned. If undefined, no
    * writes are returned.
    */
-  readonly after: ActivePosition | undefined;
-}
+  after: optional(ACTIVE_POSITION),
+});
 
 export interface ActiveResult {
   /** Removed namespaces are left out. */
@@ -54,22 +53,11 @@ export interface StampedWrite<Record> {
   readonly record: Record;
 }
 
-export function writeActiveQuery(writer: ByteWriter, { namespace, after }: ActiveQuery): void {
-  writer.bytes8(encodeUtf8(namespace)).u8(Number(after !== undefined));
-  if (after !== undefined) writeActivePosition(writer, after);
-}
-
-export function readActiveQuery(reader: ByteReader): ActiveQuery {
-  const namespace = decodeUtf8(reader.bytes8());
-  const after = reader.flag() ? readActivePosition(reader) : undefined;
-  return { kind: 'active', namespace, after };
-}
-
 export function readActiveResult(reader: ByteReader): ActiveResult {
   const states = reader.list(reader.u8(), () => readActiveState(reader));
   const writes = reader.list(reader.u16(), () => {
     const [stamp, key, stored] = [reader.u64(), reader.bytes16(), reader.bytes32()];
     return { stamp, key, record: stored.length === 0 ? undefined : decodeRecord(stored) };
   });
-  return { states, writes, next: readActivePosition(reader), more: reader.flag() };
+  return { states, writes, next: ACTIVE_POSITION.read(reader), more: reader.flag() };
 }

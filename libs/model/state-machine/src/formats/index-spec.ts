@@ -2,12 +2,21 @@
  * The keys and fields that an index covers, stored as the body of its definition. The index's
  * namespace and name are in the definition's id instead.
  *
- *   body   u8 is unique · u16+prefix · u8 fields × (u8 type (+ 64: nocase, + 128: each) · u8+path)
- *
  * A field's options are encoded as part of its type, both in the body and in the field's text form.
  * So a release that does not know them refuses the field, and cannot mistake it for a plain one.
  */
-import { ByteReader, ByteWriter, DecodeError, decodeUtf8, encodeUtf8 } from '@kvstore/std';
+import {
+  type ByteReader,
+  type ByteWriter,
+  DecodeError,
+  decodeUtf8,
+  encodeUtf8,
+  Field,
+  layout,
+  list,
+  struct,
+  type ValueOf,
+} from '@kvstore/std';
 
 /**
  * The feature levels that introduce indexes, the field options `each` and `nocase`, and the field
@@ -34,46 +43,35 @@ export interface IndexField {
   readonly ignoresCase?: boolean;
 }
 
-export interface IndexSpec {
+/** A u8 with the type and its `TypeFlag`s, then the path after its u8 length. */
+const INDEX_FIELD = layout({ read: readField, write: writeField });
+
+export type IndexSpec = ValueOf<typeof INDEX_SPEC>;
+const INDEX_SPEC = struct({
+  isUnique: Field.flag,
   /** Empty means all keys of the namespace. */
-  readonly prefix: Uint8Array;
-  readonly fields: readonly IndexField[];
-  readonly isUnique: boolean;
-}
+  prefix: Field.bytes16,
+  fields: list(Field.u8, INDEX_FIELD),
+});
 
 /** The spec must be valid. */
-export function encodeIndexSpec({ prefix, fields, isUnique }: IndexSpec): Uint8Array {
-  const writer = new ByteWriter(64);
-  writer.u8(isUnique ? 1 : 0);
-  writer.bytes16(prefix).u8(fields.length);
-  for (const field of fields) {
-    writer
-      .u8(INDEX_FIELD_TYPES.indexOf(field.type) | flagsOf(field))
-      .bytes8(encodeUtf8(field.path));
-  }
-  return writer.finish();
+export const encodeIndexSpec = INDEX_SPEC.encode;
+/** Throws `DecodeError`. The prefix is a view into the body. */
+export const decodeIndexSpec = INDEX_SPEC.decode;
+
+function writeField(writer: ByteWriter, { type, path, isArray, ignoresCase }: IndexField): void {
+  const flags = (isArray ? TypeFlag.each : 0) | (ignoresCase ? TypeFlag.nocase : 0);
+  writer.u8(INDEX_FIELD_TYPES.indexOf(type) | flags).bytes8(encodeUtf8(path));
 }
 
-function flagsOf({ isArray, ignoresCase }: IndexField): number {
-  return (isArray ? TypeFlag.each : 0) | (ignoresCase ? TypeFlag.nocase : 0);
-}
-
-/** Throws `DecodeError`. The prefix is a view into `body`. */
-export function decodeIndexSpec(body: Uint8Array): IndexSpec {
-  const reader = new ByteReader(body);
-  const isUnique = reader.flag();
-  const prefix = reader.bytes16();
-  const fields = reader.list(reader.u8(), () => {
-    const code = reader.u8();
-    const type = INDEX_FIELD_TYPES[code & ~(TypeFlag.each | TypeFlag.nocase)];
-    if (type === undefined) throw new DecodeError('unknown type of a field');
-    return {
-      type,
-      path: decodeUtf8(reader.bytes8()),
-      isArray: (code & TypeFlag.each) !== 0,
-      ignoresCase: (code & TypeFlag.nocase) !== 0,
-    };
-  });
-  reader.end();
-  return { prefix, fields, isUnique };
+function readField(reader: ByteReader): IndexField {
+  const code = reader.u8();
+  const type = INDEX_FIELD_TYPES[code & ~(TypeFlag.each | TypeFlag.nocase)];
+  if (type === undefined) throw new DecodeError('unknown type of a field');
+  return {
+    type,
+    path: decodeUtf8(reader.bytes8()),
+    isArray: (code & TypeFlag.each) !== 0,
+    ignoresCase: (code & TypeFlag.nocase) !== 0,
+  };
 }

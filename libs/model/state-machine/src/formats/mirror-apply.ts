@@ -4,20 +4,25 @@
  *
  * A gateway must claim the mirror before it sends items. `turn` is a counter that rises with each
  * such claim, and so identifies the sender's claim.
- *
- *   u64 turn · u64 step · u32+items
  */
+import { Field, struct, type ValueOf } from '@kvstore/std';
 import { keyWriteBytesMax } from '../commands/wire-fields.ts';
-import type { WriteType } from '../commands/write-type.ts';
+import { declaredCodec, type WriteType } from '../commands/write-type.ts';
 import type { Write } from '../commands/write.ts';
 import { MIRRORS_LEVEL } from './mirror-state.ts';
 
-export interface MirrorApplyCommand extends Write {
+const FIELDS = struct({
+  turn: Field.u64,
+  /**
+   * The sequence number of this command within the turn, starting at 1. A repeated step is
+   * rejected, so the command needs no idempotency key.
+   */
+  step: Field.u64,
+  items: Field.bytes32,
+});
+
+export interface MirrorApplyCommand extends Write, ValueOf<typeof FIELDS> {
   readonly kind: 'mirror-apply';
-  readonly turn: number;
-  /** The sequence number of this command within the turn, starting at 1. */
-  readonly step: number;
-  readonly items: Uint8Array;
 }
 
 /**
@@ -32,18 +37,7 @@ export const mirrorApply: WriteType<MirrorApplyCommand> = {
   number: 21,
   requiredLevel: () => MIRRORS_LEVEL,
   bytesMax: ({ items }) => keyWriteBytesMax(LONGEST_KEY, []) + items.length,
-  encode: (writer, { turn, step, items }) => void writer.u64(turn).u64(step).bytes32(items),
-  decode: (reader, origin) => ({
-    kind: 'mirror-apply',
-    ...origin,
-    idempotencyKey: undefined,
-    // The digest is used only with an idempotency key. This command needs none, because a repeated
-    // `step` is rejected.
-    digest: 0,
-    turn: reader.u64(),
-    step: reader.u64(),
-    items: reader.bytes32(),
-  }),
+  ...declaredCodec('mirror-apply', FIELDS),
   invalidReason: () => undefined,
   apply: (keyspace, command) => keyspace.features.apply(command),
 };

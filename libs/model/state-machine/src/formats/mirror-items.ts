@@ -8,262 +8,115 @@
  * each end with `copied`, `sweep` items that delete leftover keys, and `copy-end`.
  *
  * The mirror "stages" each change, in this same format, until the next `commit` or `copied`. The
- * last four kinds below carry no keys, but the mirror's status and the source's settings.
- *
- * `commands/wire-fields.ts` defines `content` and `extras`.
- *
- *   item: u8 kind
- *     put         u8+namespace · u16+key · content · extras; the ttl field holds the expiry log time
- *     put-chunks  the same, with an empty value · u64 bytes · u32 CRC-32C
- *     put-upload  the same · u64 upload. Only among the staged items of a mirror
- *     delete      u8+namespace · u16+key · u8 has expired
- *     chunk       u8+namespace · u32+bytes
- *     commit      u64 revision of the source
- *     attributed-commit  the same · attribution (`authors/attribution.ts`), from feature level 34 on
- *     copy        u64 revision of the source
- *     copied      u16+place
- *     sweep       u8+namespace · u16+from
- *     copy-end
- *     progress    u64 revision of the source · u64 synced at · u64 drained · u16+problem
- *     access      u32+document
- *     retention   u64 age ms · u64 revisions
- *     definition  id · u8 exists · [u32+body]
+ * kinds from `progress` on carry no keys, but the mirror's status and the source's settings.
  */
 import {
-  assertNever,
-  ByteReader,
+  type ByteReader,
   type ByteWriter,
   DecodeError,
-  decodeUtf8,
-  encodeName,
-  encodeUtf8,
-  type Revision,
-  revision,
+  Field,
+  layout,
+  listToEnd,
+  optional,
+  union,
+  type ValueOf,
+  variant,
 } from '@kvstore/std';
-import { type Attribution, readAttribution, writeAttribution } from '../authors/attribution.ts';
+import { readAttribution, writeAttribution } from '../authors/attribution.ts';
 import type { Content } from '../commands/content.ts';
 import {
+  KEY,
   readContent,
-  readKey,
   readExtras,
   writeContent,
   writeExtras,
 } from '../commands/wire-fields.ts';
-import {
-  type DefinitionId,
-  readDefinitionId,
-  writeDefinitionId,
-} from '../features/definition-table.ts';
+import { DEFINITION_ID } from '../features/definition-table.ts';
 import { KEPT_CREATION_LEVEL } from '../feature-level.ts';
 import type { UserKey } from '../keys/ordered-keys.ts';
-import type { RetentionRule } from '../history/retention.ts';
-import type { MirrorState } from './mirror-state.ts';
-
-/**
- * A change to one key. The mirror first "stages" the change: stores it without applying it. All
- * staged changes take effect together at the next `commit` or `copied` item.
- */
-export type MirroredChange = UserKey &
-  (
-    | { readonly kind: 'put'; readonly content: MirroredContent }
-    /** The value consists of the chunks received since the previous `put-chunks` item. */
-    | {
-        readonly kind: 'put-chunks';
-        readonly content: MirroredContent;
-        readonly bytes: number;
-        readonly checksum: number;
-      }
-    /**
-     * The form in which the mirror stages a `put-chunks`. The value's chunks are stored under the
-     * id `upload`, which keeps them apart from the chunks of the next value.
-     */
-    | {
-        readonly kind: 'put-upload';
-        readonly content: MirroredContent;
-        readonly bytes: number;
-        readonly checksum: number;
-        readonly upload: number;
-      }
-    | { readonly kind: 'delete'; readonly hasExpired: boolean }
-  );
+import { RETENTION_RULE } from '../history/retention.ts';
 
 export interface MirroredContent extends Omit<Content, 'ttlMs' | 'lease'> {
   readonly expiresAt: number | undefined;
 }
 
-export type MirrorItem =
-  | MirroredChange
-  | { readonly kind: 'chunk'; readonly namespace: string; readonly bytes: Uint8Array }
-  /** All changes up to this revision have been received. */
-  | { readonly kind: 'commit'; readonly revision: Revision }
-  /** A `commit` whose changes have an author or a message. */
-  | {
-      readonly kind: 'attributed-commit';
-      readonly revision: Revision;
-      readonly attribution: Attribution;
-    }
-  /** A full copy of the keys as of this revision begins. */
-  | { readonly kind: 'copy'; readonly revision: Revision }
-  // Ends one page of a full copy. `place` is the position at which the source continues.
-  | { readonly kind: 'copied'; readonly place: string }
+const USER_KEY = { namespace: Field.name8, key: KEY };
+const PUT = {
+  ...USER_KEY,
+  content: layout({ read: readMirroredContent, write: writeMirroredContent }),
+};
+/** The content has an empty value. `checksum` is the CRC-32C of the whole value. */
+const CHUNKED_PUT = { ...PUT, bytes: Field.u64, checksum: Field.u32 };
+
+export type MirrorItem = ValueOf<typeof MIRROR_ITEM>;
+const MIRROR_ITEM = union('unknown item of a mirror', {
+  put: variant(0, PUT),
+  /** The value consists of the chunks received since the previous `put-chunks` item. */
+  'put-chunks': variant(1, CHUNKED_PUT),
+  /**
+   * The form in which the mirror stages a `put-chunks`. The value's chunks are stored under the id
+   * `upload`, which keeps them apart from the chunks of the next value.
+   */
+  'put-upload': variant(13, { ...CHUNKED_PUT, upload: Field.u64 }),
+  delete: variant(2, { ...USER_KEY, hasExpired: Field.flag }),
+  chunk: variant(3, { namespace: Field.name8, bytes: Field.bytes32 }),
+  /** All changes up to this revision of the source have been received. */
+  commit: variant(4, { revision: Field.revision }),
+  /** A `commit` whose changes have an author or a message. From feature level 34 on. */
+  'attributed-commit': variant(14, {
+    revision: Field.revision,
+    attribution: layout({ read: readAttribution, write: writeAttribution }),
+  }),
+  /** A full copy of the keys as of this revision of the source begins. */
+  copy: variant(5, { revision: Field.revision }),
+  /** Ends one page of a full copy. `place` is the position at which the source continues. */
+  copied: variant(6, { place: Field.text16 }),
   /**
    * Deletes up to 1,000 of the mirror's keys that the full copy has not written. The outcome says
    * where to continue.
    */
-  | { readonly kind: 'sweep'; readonly namespace: string; readonly from: Uint8Array }
-  | { readonly kind: 'copy-end' }
-  | ({ readonly kind: 'progress' } & Progress)
-  | { readonly kind: 'access'; readonly document: Uint8Array }
-  | { readonly kind: 'retention'; readonly rule: RetentionRule }
+  sweep: variant(7, { namespace: Field.name8, from: Field.bytes16 }),
+  'copy-end': variant(8, {}),
+  progress: variant(9, {
+    sourceRevision: Field.revision,
+    /** The last time at which the source had nothing newer than the mirror. */
+    syncedAt: Field.u64,
+    /**
+     * 0 until the source is demoted and all its writes are copied. From then on, the source's
+     * `turn` (count of claims and role changes) as of the demotion.
+     */
+    drained: Field.u64,
+    problem: Field.text16,
+  }),
+  access: variant(10, { document: Field.bytes32 }),
+  retention: variant(11, { rule: RETENTION_RULE }),
   /** Without a body, the definition is deleted. */
-  | {
-      readonly kind: 'definition';
-      readonly id: DefinitionId;
-      readonly body: Uint8Array | undefined;
-    };
+  definition: variant(12, { id: DEFINITION_ID, body: optional(Field.bytes32) }),
+});
 
 /**
- * `syncedAt` is the last time at which the source had nothing newer than the mirror. `drained` is 0
- * until the source is demoted and all its writes are copied. From then on, it holds the source's
- * `turn` (count of claims and role changes) as of the demotion.
+ * A change to one key. The mirror first "stages" the change: stores it without applying it. All
+ * staged changes take effect together at the next `commit` or `copied` item.
  */
-type Progress = Pick<MirrorState, 'sourceRevision' | 'syncedAt' | 'drained' | 'problem'>;
+export type MirroredChange = Extract<MirrorItem, UserKey>;
 
-/** The index in this list is the kind's number on the wire. */
-const KINDS = [
-  'put',
-  'put-chunks',
-  'delete',
-  'chunk',
-  'commit',
-  'copy',
-  'copied',
-  'sweep',
-  'copy-end',
-  'progress',
-  'access',
-  'retention',
-  'definition',
-  'put-upload',
-  'attributed-commit',
-] as const;
+export const MIRROR_ITEMS = listToEnd(MIRROR_ITEM);
+export const writeMirrorItem = MIRROR_ITEM.write;
+/** Throws `DecodeError`. Byte strings in the result are views into the input. */
+export const decodeMirrorItems = MIRROR_ITEMS.decode;
 
-export function writeMirrorItem(writer: ByteWriter, item: MirrorItem): void {
-  writer.u8(KINDS.indexOf(item.kind));
-  switch (item.kind) {
-    case 'put':
-    case 'put-chunks':
-    case 'put-upload': {
-      const { value, contentType, tags, contentEncoding, expiresAt, keptCreateRevision } =
-        item.content;
-      const content = {
-        value,
-        contentType,
-        tags,
-        contentEncoding,
-        keptCreateRevision,
-        ttlMs: expiresAt,
-      };
-      writeContent(writer.bytes8(encodeName(item.namespace)).bytes16(item.key), content);
-      writeExtras(writer, content);
-      if (item.kind !== 'put') writer.u64(item.bytes).u32(item.checksum);
-      if (item.kind === 'put-upload') writer.u64(item.upload);
-      return;
-    }
-    case 'delete':
-      return void writer
-        .bytes8(encodeName(item.namespace))
-        .bytes16(item.key)
-        .u8(Number(item.hasExpired));
-    case 'chunk':
-      return void writer.bytes8(encodeName(item.namespace)).bytes32(item.bytes);
-    case 'commit':
-    case 'copy':
-      return void writer.u64(item.revision);
-    case 'attributed-commit':
-      return writeAttribution(writer.u64(item.revision), item.attribution);
-    case 'copied':
-      return void writer.bytes16(encodeUtf8(item.place));
-    case 'sweep':
-      return void writer.bytes8(encodeName(item.namespace)).bytes16(item.from);
-    case 'copy-end':
-      return;
-    case 'progress':
-      writer.u64(item.sourceRevision).u64(item.syncedAt).u64(item.drained);
-      return void writer.bytes16(encodeUtf8(item.problem));
-    case 'access':
-      return void writer.bytes32(item.document);
-    case 'retention':
-      return void writer.u64(item.rule.ageMs).u64(item.rule.revisions);
-    case 'definition':
-      writeDefinitionId(writer, item.id);
-      if (item.body === undefined) writer.u8(0);
-      else writer.u8(1).bytes32(item.body);
-      return;
-    default:
-      assertNever(item);
-  }
-}
-
-/** Throws `DecodeError`. Byte strings in the result are views into `bytes`. */
-export function decodeMirrorItems(bytes: Uint8Array): readonly MirrorItem[] {
-  const reader = new ByteReader(bytes);
-  const items: MirrorItem[] = [];
-  while (reader.remaining > 0) items.push(readItem(reader));
-  return items;
-}
-
-function readItem(reader: ByteReader): MirrorItem {
-  const kind = KINDS[reader.u8()];
-  switch (kind) {
-    case 'put':
-    case 'put-chunks':
-    case 'put-upload': {
-      const namespace = reader.name8();
-      const key = readKey(reader);
-      const content = readMirroredContent(reader);
-      if (kind === 'put') return { kind, namespace, key, content };
-      const chunkedPut = { namespace, key, content, bytes: reader.u64(), checksum: reader.u32() };
-      return kind === 'put-chunks'
-        ? { kind, ...chunkedPut }
-        : { kind, ...chunkedPut, upload: reader.u64() };
-    }
-    case 'delete':
-      return { kind, namespace: reader.name8(), key: readKey(reader), hasExpired: reader.flag() };
-    case 'chunk':
-      return { kind, namespace: reader.name8(), bytes: reader.bytes32() };
-    case 'commit':
-    case 'copy':
-      return { kind, revision: revision(reader.u64()) };
-    case 'attributed-commit':
-      return { kind, revision: revision(reader.u64()), attribution: readAttribution(reader) };
-    case 'copied':
-      return { kind, place: decodeUtf8(reader.bytes16()) };
-    case 'sweep':
-      return { kind, namespace: reader.name8(), from: reader.bytes16() };
-    case 'copy-end':
-      return { kind };
-    case 'progress':
-      return {
-        kind,
-        sourceRevision: revision(reader.u64()),
-        syncedAt: reader.u64(),
-        drained: reader.u64(),
-        problem: decodeUtf8(reader.bytes16()),
-      };
-    case 'access':
-      return { kind, document: reader.bytes32() };
-    case 'retention':
-      return { kind, rule: { ageMs: reader.u64(), revisions: reader.u64() } };
-    case 'definition':
-      return {
-        kind,
-        id: readDefinitionId(reader),
-        body: reader.flag() ? reader.bytes32() : undefined,
-      };
-    default:
-      throw new DecodeError('unknown item of a mirror');
-  }
+function writeMirroredContent(writer: ByteWriter, mirrored: MirroredContent): void {
+  const { value, contentType, tags, contentEncoding, expiresAt, keptCreateRevision } = mirrored;
+  const content = {
+    value,
+    contentType,
+    tags,
+    contentEncoding,
+    keptCreateRevision,
+    ttlMs: expiresAt,
+  };
+  writeContent(writer, content);
+  writeExtras(writer, content);
 }
 
 /**

@@ -20,11 +20,8 @@
  *   6. From feature level 17 on, the age limit keeps one extra revision. If a store has been idle
  *      since revision 50, the watermark stops at 49. Only changes above the watermark can be
  *      watched, and etcd clients expect that they can always watch the last change.
- *
- *   stored: u64 age ms (0: forever) · u64 revisions (0: any number)
- *           · u64 log time of the watermark's revision
  */
-import { assert, ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
+import { assert, Field, type LogTimeMs, type Revision, struct, type ValueOf } from '@kvstore/std';
 import { identityOfChange } from '../authors/change-value.ts';
 import { EXTRA_REVISION_LEVEL } from '../feature-level.ts';
 import { after } from '../expiry/log-time.ts';
@@ -62,21 +59,26 @@ export const REVISIONS_AHEAD = 1_000_000_000;
  * Limits on history. A revision is dropped once it exceeds either limit, unless it was current
  * within the last two minutes.
  */
-export interface RetentionRule {
+export type RetentionRule = ValueOf<typeof RETENTION_RULE>;
+export const RETENTION_RULE = struct({
   /** States that were current within this time can be read. 0 means no age limit. */
-  readonly ageMs: number;
+  ageMs: Field.u64,
   /** Number of revisions before the present one that are kept at most. 0 means no limit. */
-  readonly revisions: number;
-}
+  revisions: Field.u64,
+});
 
-export interface RetentionStatus extends RetentionRule {
+export type RetentionStatus = ValueOf<typeof RETENTION_STATUS>;
+export const RETENTION_STATUS = struct({
   /** The present revision. */
-  readonly revision: Revision;
+  revision: Field.revision,
   /** The oldest revision that can be read. */
-  readonly oldest: Revision;
+  oldest: Field.revision,
   /** The log time of `oldest`. 0 while nothing was dropped. */
-  readonly oldestAt: LogTimeMs;
-}
+  oldestAt: Field.logTime,
+  ...RETENTION_RULE.fields,
+});
+
+const STORED = struct({ rule: RETENTION_RULE, oldestAt: Field.logTime });
 
 export interface RetentionHooks {
   /** The revisions that features still need. The watermark does not pass them. */
@@ -108,10 +110,9 @@ export class Retention {
     this.#state = state;
     const stored = store.get(RETENTION_KEY);
     if (stored === undefined) return;
-    const reader = new ByteReader(stored);
-    this.#rule = { ageMs: reader.u64(), revisions: reader.u64() };
-    this.#oldestAt = reader.u64() as LogTimeMs;
-    reader.end();
+    const { rule, oldestAt } = STORED.decode(stored);
+    this.#rule = rule;
+    this.#oldestAt = oldestAt;
   }
 
   get retained(): RetentionStatus {
@@ -269,24 +270,10 @@ export class Retention {
   }
 
   #save(): void {
-    const writer = new ByteWriter(24);
-    writer.u64(this.#rule.ageMs).u64(this.#rule.revisions).u64(this.#oldestAt);
-    this.#store.put(RETENTION_KEY, writer.finish());
+    this.#store.put(RETENTION_KEY, STORED.encode({ rule: this.#rule, oldestAt: this.#oldestAt }));
   }
 }
 
 function periodOf(logTime: LogTimeMs): number {
   return Math.floor(logTime / CHECK_PERIOD_MS);
-}
-
-export function writeRetained(writer: ByteWriter, retained: RetentionStatus): void {
-  const { revision, oldest, oldestAt, ageMs, revisions } = retained;
-  writer.u64(revision).u64(oldest).u64(oldestAt).u64(ageMs).u64(revisions);
-}
-
-export function readRetained(reader: ByteReader): RetentionStatus {
-  const revision = reader.u64() as Revision;
-  const oldest = reader.u64() as Revision;
-  const oldestAt = reader.u64() as LogTimeMs;
-  return { revision, oldest, oldestAt, ageMs: reader.u64(), revisions: reader.u64() };
 }

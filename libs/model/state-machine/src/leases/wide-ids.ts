@@ -2,7 +2,7 @@
  * Wide ids are lease ids as etcd's API shows them: signed 64-bit integers, which a client may
  * choose. A chosen id is an alias of the id that the store assigns, which keys and indexes use.
  */
-import { type ByteReader, type ByteWriter, DecodeError } from '@kvstore/std';
+import { type ByteReader, type ByteWriter, DecodeError, layout } from '@kvstore/std';
 import { WIDE_LEASES_LEVEL } from '../feature-level.ts';
 import { readU32 } from '../records/fixed-fields.ts';
 
@@ -19,6 +19,8 @@ interface Leased {
 export function wideLeaseId({ lease, leaseAlias }: Leased): bigint {
   return leaseAlias ?? (lease === undefined ? 0n : BigInt(lease));
 }
+
+export const WIDE_ID = layout({ read: readWideId, write: writeWideId });
 
 export function writeWideId(writer: ByteWriter, id: bigint): ByteWriter {
   return writer.u32(Number(BigInt.asUintN(32, id >> 32n))).u32(Number(BigInt.asUintN(32, id)));

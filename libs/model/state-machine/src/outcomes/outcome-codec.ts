@@ -3,7 +3,8 @@
  * replicas, and decoded by gateways.
  *
  * A field without a type is a u64. For `integer`, see `writeInteger`. A wide id is the 64-bit lease
- * id of etcd's API. `outcome.ts` explains the fields.
+ * id of etcd's API. `outcome.ts` explains the fields, and declares the outcomes that are missing
+ * here.
  *
  *   batch:      u8 kind · [u32 outcomes × outcome · [heavy]], which only the kind `applied` has
  *   heavy:      u32 position · u8 has rivals
@@ -11,28 +12,15 @@
  *   outcome:    u8 kind · the fields of that kind:
  *     put                 u64 revision · attributes
  *     deleted             u64 revision · u8 existed
- *     session-registered  u64 session
- *     kept-alive
  *     rejected            u8 code · u64 revision · u64 actual mod revision · u64 actual version
  *                         · u16+detail
- *     level-raised        u16 level
  *     leased              u64 lease · u64 ttl ms · u64 expires
  *     leased, wide        the same · i64 wide id · u64 revision
- *     lease-revoked       u64 revision · u32 key count
- *     range-deleted       u64 revision · u32 key count · u64 revision before
- *                         · u16+next key (empty: done)
  *     transaction         u64 revision · u8 succeeded
  *                         · u16 failed compares × (u16 place · u64 mod revision · u64 version)
  *                         · u16 results × result
  *     nested              u64 revision before · u64 log time · u64 revision
  *                         · u16 branches × (u8 succeeded) · u16 deletes × (u32 key count)
- *     retained            u64 revision · oldest · its log time · age ms · revisions (0: any number)
- *     upload              u64 upload · u32 chunk count · u64 bytes
- *     access-set          u64 revision of the access rules
- *     definition-changed  u64 version · u8 existed
- *     mirrored            u64 turn (a count of role changes)
- *     marked              u64 revision
- *     work limit          u64 bytes · u8 is automatic
  *   result:     u8 kind · the fields of that kind:
  *     put                 attributes
  *     deleted             u8 existed
@@ -53,45 +41,20 @@ import {
 import { readInteger, writeInteger } from '../commands/wire-fields.ts';
 import {
   type BatchOutcome,
+  DECLARED_OUTCOME,
   type HeavyCommand,
   type LeasedOutcome,
   type NestedOutcome,
   type OperationResult,
   type Outcome,
+  OutcomeKind,
   RejectCode,
   type TransactionOutcome,
   type WrittenAttributes,
 } from './outcome.ts';
-import { readRetained, writeRetained } from '../history/retention.ts';
 import { readWideId, writeWideId } from '../leases/wide-ids.ts';
-import { readWorkLimit, writeWorkLimit } from '../work/work-limit.ts';
 
 const BatchKind = { applied: 1, sessionExpired: 2, stale: 3, windowExceeded: 4 } as const;
-const OutcomeKind = {
-  put: 1,
-  deleted: 2,
-  sessionRegistered: 3,
-  keptAlive: 4,
-  rejected: 5,
-  levelRaised: 6,
-  rangeDeleted: 7,
-  transaction: 8,
-  leased: 9,
-  leaseRevoked: 10,
-  // Reports how much history the store keeps.
-  retained: 11,
-  upload: 12,
-  accessSet: 13,
-  definitionChanged: 14,
-  mirrored: 15,
-  leasedWide: 16,
-  // A namespace's compaction mark (its oldest readable revision) has moved. Unrelated to the
-  // leader's marks.
-  marked: 17,
-  nested: 18,
-  workLimit: 19,
-} as const;
-const NO_BYTES = new Uint8Array(0);
 const ResultKind = { put: 1, deleted: 2, got: 3, added: 4, gotRecord: 5 } as const;
 
 export const SESSION_EXPIRED: Uint8Array = Uint8Array.of(BatchKind.sessionExpired);
@@ -119,23 +82,10 @@ export function encodeOutcome(writer: ByteWriter, outcome: Outcome): void {
         .u64(outcome.revision)
         .u8(outcome.existed ? 1 : 0);
       return;
-    case 'session-registered':
-      writer.u8(OutcomeKind.sessionRegistered).u64(outcome.session);
-      return;
-    case 'kept-alive':
-      writer.u8(OutcomeKind.keptAlive);
-      return;
     case 'rejected':
       writer.u8(OutcomeKind.rejected).u8(outcome.code).u64(outcome.revision);
       writer.u64(outcome.actualModRevision).u64(outcome.actualVersion);
       writer.bytes16(encodeUtf8(outcome.detail));
-      return;
-    case 'level-raised':
-      writer.u8(OutcomeKind.levelRaised).u16(outcome.level);
-      return;
-    case 'range-deleted':
-      writer.u8(OutcomeKind.rangeDeleted).u64(outcome.revision).u32(outcome.deleted);
-      writer.u64(outcome.before).bytes16(outcome.next ?? NO_BYTES);
       return;
     case 'transaction':
       writeTransaction(writer.u8(OutcomeKind.transaction), outcome);
@@ -146,33 +96,8 @@ export function encodeOutcome(writer: ByteWriter, outcome: Outcome): void {
     case 'leased':
       writeLeased(writer, outcome);
       return;
-    case 'lease-revoked':
-      writer.u8(OutcomeKind.leaseRevoked).u64(outcome.revision).u32(outcome.deleted);
-      return;
-    case 'retained':
-      writeRetained(writer.u8(OutcomeKind.retained), outcome);
-      return;
-    case 'upload':
-      writer.u8(OutcomeKind.upload).u64(outcome.upload).u32(outcome.chunks).u64(outcome.bytes);
-      return;
-    case 'mirrored':
-      writer.u8(OutcomeKind.mirrored).u64(outcome.turn);
-      return;
-    case 'work-limit':
-      writeWorkLimit(writer.u8(OutcomeKind.workLimit), outcome);
-      return;
-    case 'marked':
-      writer.u8(OutcomeKind.marked).u64(outcome.revision);
-      return;
-    case 'access-set':
-      writer.u8(OutcomeKind.accessSet).u64(outcome.access);
-      return;
-    case 'definition-changed':
-      writer.u8(OutcomeKind.definitionChanged).u64(outcome.version);
-      writer.u8(outcome.existed ? 1 : 0);
-      return;
     default:
-      assertNever(outcome);
+      DECLARED_OUTCOME.write(writer, outcome);
   }
 }
 
@@ -293,10 +218,6 @@ function decodeOutcome(reader: ByteReader): Outcome {
       return readPut(reader);
     case OutcomeKind.deleted:
       return { kind: 'deleted', revision: revision(reader.u64()), existed: reader.flag() };
-    case OutcomeKind.sessionRegistered:
-      return { kind: 'session-registered', session: reader.u64() };
-    case OutcomeKind.keptAlive:
-      return { kind: 'kept-alive' };
     case OutcomeKind.rejected:
       return {
         kind: 'rejected',
@@ -306,10 +227,6 @@ function decodeOutcome(reader: ByteReader): Outcome {
         actualVersion: reader.u64(),
         detail: decodeUtf8(reader.bytes16()),
       };
-    case OutcomeKind.levelRaised:
-      return { kind: 'level-raised', level: reader.u16() };
-    case OutcomeKind.rangeDeleted:
-      return readRangeDeleted(reader);
     case OutcomeKind.transaction:
       return readTransaction(reader);
     case OutcomeKind.nested:
@@ -321,24 +238,8 @@ function decodeOutcome(reader: ByteReader): Outcome {
         ...readLeased(reader),
         wide: { id: readWideId(reader), revision: revision(reader.u64()) },
       };
-    case OutcomeKind.leaseRevoked:
-      return { kind: 'lease-revoked', revision: revision(reader.u64()), deleted: reader.u32() };
-    case OutcomeKind.retained:
-      return { kind: 'retained', ...readRetained(reader) };
-    case OutcomeKind.upload:
-      return { kind: 'upload', upload: reader.u64(), chunks: reader.u32(), bytes: reader.u64() };
-    case OutcomeKind.mirrored:
-      return { kind: 'mirrored', turn: reader.u64() };
-    case OutcomeKind.workLimit:
-      return { kind: 'work-limit', ...readWorkLimit(reader) };
-    case OutcomeKind.marked:
-      return { kind: 'marked', revision: revision(reader.u64()) };
-    case OutcomeKind.accessSet:
-      return { kind: 'access-set', access: reader.u64() };
-    case OutcomeKind.definitionChanged:
-      return { kind: 'definition-changed', version: reader.u64(), existed: reader.flag() };
     default:
-      throw new DecodeError(`unknown outcome ${kind}`);
+      return DECLARED_OUTCOME.readVariant(reader, kind);
   }
 }
 
@@ -386,20 +287,6 @@ function readNested(reader: ByteReader): NestedOutcome {
 function readLeased(reader: ByteReader): LeasedOutcome {
   const [lease, ttlMs] = [reader.u64(), reader.u64()];
   return { kind: 'leased', lease, ttlMs, expiresAt: logTimeMs(reader.u64()) };
-}
-
-function readRangeDeleted(reader: ByteReader): Outcome {
-  const outcomeRevision = revision(reader.u64());
-  const deleted = reader.u32();
-  const before = revision(reader.u64());
-  const nextKey = reader.bytes16();
-  return {
-    kind: 'range-deleted',
-    revision: outcomeRevision,
-    deleted,
-    before,
-    next: nextKey.length === 0 ? undefined : nextKey,
-  };
 }
 
 function readTransaction(reader: ByteReader): Outcome {

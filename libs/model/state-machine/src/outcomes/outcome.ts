@@ -5,9 +5,17 @@
  * gets the stored outcome. Some rejections, noted below, are not stored, so a retry runs the
  * command again.
  */
-import type { LogTimeMs, Revision } from '@kvstore/std';
-import type { RetentionStatus } from '../history/retention.ts';
-import type { WorkLimit } from '../work/work-limit.ts';
+import {
+  emptyAsNone,
+  Field,
+  type LogTimeMs,
+  type Revision,
+  union,
+  type ValueOf,
+  variant,
+} from '@kvstore/std';
+import { RETENTION_STATUS } from '../history/retention.ts';
+import { WORK_LIMIT } from '../work/work-limit.ts';
 
 export const RejectCode = {
   invalidArgument: 1,
@@ -136,20 +144,6 @@ export interface DeletedOutcome {
   readonly existed: boolean;
 }
 
-export interface RangeDeletedOutcome {
-  readonly kind: 'range-deleted';
-  readonly revision: Revision;
-  /** Number of deleted keys. */
-  readonly deleted: number;
-  /**
-   * The revision before the command. Later commands for the same range pass it as `notAfter`, so
-   * that keys written since then are not deleted.
-   */
-  readonly before: Revision;
-  /** Where the next command continues. Undefined if the range is complete. */
-  readonly next: Uint8Array | undefined;
-}
-
 export interface TransactionOutcome {
   readonly kind: 'transaction';
   /** The revision of all changes of the transaction, or the current revision if it changed nothing. */
@@ -212,22 +206,6 @@ export interface LeasedOutcome {
   readonly wide?: { readonly id: bigint; readonly revision: Revision };
 }
 
-export interface LeaseRevokedOutcome {
-  readonly kind: 'lease-revoked';
-  /** The revision in which the lease's keys were deleted, or the current revision if it had none. */
-  readonly revision: Revision;
-  readonly deleted: number;
-}
-
-/** The state of an upload after a command. Chunk n is stored if `chunks` > n. */
-export interface UploadOutcome {
-  readonly kind: 'upload';
-  readonly upload: number;
-  /** The number of stored chunks, which is also the index of the next chunk. */
-  readonly chunks: number;
-  readonly bytes: number;
-}
-
 export interface Rejected {
   readonly kind: 'rejected';
   readonly code: RejectCode;
@@ -242,56 +220,88 @@ export interface Rejected {
   readonly detail: string;
 }
 
-export interface RetainedOutcome extends RetentionStatus {
-  readonly kind: 'retained';
-}
+/**
+ * The numbers of the outcomes that `outcome-codec.ts` encodes by hand. They share one range with
+ * those of `DECLARED_OUTCOME`.
+ */
+export const OutcomeKind = {
+  put: 1,
+  deleted: 2,
+  rejected: 5,
+  transaction: 8,
+  leased: 9,
+  leasedWide: 16,
+  nested: 18,
+} as const;
 
-/** The work limit after the command. */
-export interface WorkLimitOutcome extends WorkLimit {
-  readonly kind: 'work-limit';
-}
+/** The outcomes off the hot path. */
+export const DECLARED_OUTCOME = union((number) => `unknown outcome ${number}`, {
+  'session-registered': variant(3, { session: Field.u64 }),
+  'kept-alive': variant(4, {}),
+  'level-raised': variant(6, { level: Field.u16 }),
+  'range-deleted': variant(7, {
+    revision: Field.revision,
+    /** Number of deleted keys. */
+    deleted: Field.u32,
+    /**
+     * The revision before the command. Later commands for the same range pass it as `notAfter`, so
+     * that keys written since then are not deleted.
+     */
+    before: Field.revision,
+    /** Where the next command continues. Undefined if the range is complete. */
+    next: emptyAsNone(Field.bytes16),
+  }),
+  'lease-revoked': variant(10, {
+    /** The revision in which the lease's keys were deleted, or the current revision if it had none. */
+    revision: Field.revision,
+    deleted: Field.u32,
+  }),
+  /** Reports how much history the store keeps. */
+  retained: variant(11, RETENTION_STATUS.fields),
+  /** The state of an upload after a command. Chunk n is stored if `chunks` > n. */
+  upload: variant(12, {
+    upload: Field.u64,
+    /** The number of stored chunks, which is also the index of the next chunk. */
+    chunks: Field.u32,
+    bytes: Field.u64,
+  }),
+  /** The access rules were replaced. `access` is their new revision. */
+  'access-set': variant(13, { access: Field.u64 }),
+  'definition-changed': variant(14, {
+    /** The new version, or 0 if the definition is deleted. */
+    version: Field.u64,
+    /** Whether the definition existed before the command. */
+    existed: Field.flag,
+  }),
+  /** `turn` counts role changes, such as the promotion of a standby. */
+  mirrored: variant(15, { turn: Field.u64 }),
+  /** The compaction mark of a namespace, which is its oldest readable revision, has moved. */
+  marked: variant(17, {
+    /** The current revision of the store. */
+    revision: Field.revision,
+  }),
+  /** The work limit after the command. */
+  'work-limit': variant(19, WORK_LIMIT.fields),
+});
 
-/** The compaction mark of a namespace, which is its oldest readable revision, has moved. */
-export interface CompactionMarkedOutcome {
-  readonly kind: 'marked';
-  /** The current revision of the store. */
-  readonly revision: Revision;
-}
-
-/** The access rules were replaced. `access` is their new revision. */
-export interface AccessSetOutcome {
-  readonly kind: 'access-set';
-  readonly access: number;
-}
-
-export interface DefinitionChangedOutcome {
-  readonly kind: 'definition-changed';
-  /** The new version, or 0 if the definition is deleted. */
-  readonly version: number;
-  /** Whether the definition existed before the command. */
-  readonly existed: boolean;
-}
+type Declared<Kind> = Extract<ValueOf<typeof DECLARED_OUTCOME>, { kind: Kind }>;
+export type RangeDeletedOutcome = Declared<'range-deleted'>;
+export type LeaseRevokedOutcome = Declared<'lease-revoked'>;
+export type RetainedOutcome = Declared<'retained'>;
+export type UploadOutcome = Declared<'upload'>;
+export type AccessSetOutcome = Declared<'access-set'>;
+export type DefinitionChangedOutcome = Declared<'definition-changed'>;
+export type CompactionMarkedOutcome = Declared<'marked'>;
+export type WorkLimitOutcome = Declared<'work-limit'>;
 
 export type Outcome =
   | PutOutcome
   | DeletedOutcome
-  | RangeDeletedOutcome
   | TransactionOutcome
   | NestedOutcome
-  | RetainedOutcome
-  | WorkLimitOutcome
-  | CompactionMarkedOutcome
-  | { readonly kind: 'session-registered'; readonly session: number }
-  | { readonly kind: 'kept-alive' }
-  | { readonly kind: 'level-raised'; readonly level: number }
   | LeasedOutcome
-  | LeaseRevokedOutcome
-  | UploadOutcome
-  | AccessSetOutcome
-  // `turn` counts role changes, such as the promotion of a standby.
-  | { readonly kind: 'mirrored'; readonly turn: number }
-  | DefinitionChangedOutcome
-  | Rejected;
+  | Rejected
+  | ValueOf<typeof DECLARED_OUTCOME>;
 
 const DETAIL_CHARACTERS_MAX = 256;
 

@@ -19,6 +19,7 @@ import {
   compareBytes,
   decodeUtf8,
   encodeUtf8,
+  layout,
   type Revision,
 } from '@kvstore/std';
 import { Attributions, AttributionsWriter, itemCountOf } from '../authors/attributions.ts';
@@ -114,7 +115,9 @@ const FIRST_SURVEY_STEPS = 32;
 const SEEK_STEPS = 16;
 const NO_BOUND = new Uint8Array(0);
 
-export function writeChangesQuery(writer: ByteWriter, query: ChangesQuery): void {
+export const CHANGES_QUERY = layout({ read: readChangesQuery, write: writeChangesQuery });
+
+function writeChangesQuery(writer: ByteWriter, query: ChangesQuery): void {
   writer
     .bytes8(encodeUtf8(query.namespace))
     .bytes16(query.from)
@@ -124,7 +127,7 @@ export function writeChangesQuery(writer: ByteWriter, query: ChangesQuery): void
   writer.u32(query.bytesMax);
 }
 
-export function readChangesQuery(reader: ByteReader): ChangesQuery {
+function readChangesQuery(reader: ByteReader): ChangesQuery {
   const namespace = decodeUtf8(reader.bytes8());
   const from = reader.bytes16();
   const to = reader.bytes16();

@@ -1,47 +1,52 @@
 /**
  * A page of the stored definitions, in the order of their ids. Definitions have no history, so each
  * page shows the current state.
- *
- *   query:  u8 parts × u8+text · u16+resume at (empty: the first page)
- *   result: u16 definitions × (definition · u16+state) · u16+resume at (empty: the last page)
- *
- * `state` is the definition's current status, as encoded by its kind. Some kinds have none.
  */
 import {
-  type ByteReader,
   type ByteWriter,
+  checked,
   compareBytes,
-  DecodeError,
-  decodeUtf8,
-  encodeUtf8,
+  constant,
+  emptyAsNone,
+  Field,
+  list,
+  struct,
+  type ValueOf,
 } from '@kvstore/std';
 import { DefinitionKinds } from '../features/definition-kinds.ts';
 import {
   decodeDefinition,
+  FOUND_DEFINITION,
   type FoundDefinition,
-  readDefinition,
-  writeDefinition,
 } from '../features/definition-table.ts';
 import type { Keyspace } from '../keys/keyspace.ts';
 import { definitionBounds } from '../keys/ordered-keys.ts';
 import type { OrderedStore } from '../keys/ordered-store.ts';
 
-export interface DefinitionsQuery {
-  readonly kind: 'definitions';
+const PARTS_MAX = 3;
+const PART_COUNT = checked(Field.u8, (count) =>
+  count > PARTS_MAX ? 'an id has three parts' : undefined,
+);
+
+export type DefinitionsQuery = ValueOf<typeof DEFINITIONS_QUERY>;
+export const DEFINITIONS_QUERY = struct({
+  kind: constant('definitions'),
   /**
    * The leading parts of the ids to match. An id has three parts: kind, namespace and name. An
    * empty list matches all definitions.
    */
-  readonly prefix: readonly string[];
-  readonly resumeAt: Uint8Array | undefined;
-}
+  prefix: list(PART_COUNT, Field.text8),
+  /** Undefined for the first page. */
+  resumeAt: emptyAsNone(Field.bytes16),
+});
 
-export interface DefinitionsResult {
-  readonly definitions: readonly FoundDefinition[];
-  readonly resumeAt: Uint8Array | undefined;
-}
+export type DefinitionsResult = ValueOf<typeof DEFINITIONS_RESULT>;
+export const DEFINITIONS_RESULT = struct({
+  definitions: list(Field.u16, FOUND_DEFINITION),
+  /** Undefined after the last page. */
+  resumeAt: emptyAsNone(Field.bytes16),
+});
 
-const PARTS_MAX = 3;
 /** A page ends after the definition that reaches one of these limits, so it fits a frame. */
 const PAGE = { definitions: 500, bytes: 128 * 1024 } as const;
 const NOTHING = new Uint8Array(0);
@@ -56,7 +61,7 @@ export function runDefinitions(
   const { resumeAt = prefixStart } = query;
   const from = compareBytes(resumeAt, prefixStart) > 0 ? resumeAt : prefixStart;
   const page: FoundDefinition[] = [];
-  let next: Uint8Array = NOTHING;
+  let next: Uint8Array | undefined;
   let bytes = 0;
   for (const pair of compareBytes(from, to) < 0 ? store.scan({ from, to }) : []) {
     if (page.length === PAGE.definitions || bytes >= PAGE.bytes) {
@@ -71,36 +76,5 @@ export function runDefinitions(
     page.push({ ...definition, state });
     bytes += pair.value.length + state.length;
   }
-  writer.u16(page.length);
-  for (const definition of page) {
-    writeDefinition(writer, definition);
-    writer.bytes16(definition.state);
-  }
-  writer.bytes16(next);
-}
-
-export function writeDefinitionsQuery(writer: ByteWriter, query: DefinitionsQuery): void {
-  writer.u8(query.prefix.length);
-  for (const part of query.prefix) writer.bytes8(encodeUtf8(part));
-  writer.bytes16(query.resumeAt ?? NOTHING);
-}
-
-export function readDefinitionsQuery(reader: ByteReader): DefinitionsQuery {
-  const parts = reader.u8();
-  if (parts > PARTS_MAX) throw new DecodeError('an id has three parts');
-  const prefix = reader.list(parts, () => decodeUtf8(reader.bytes8()));
-  return { kind: 'definitions', prefix, resumeAt: readResumeAt(reader) };
-}
-
-export function readDefinitionsResult(reader: ByteReader): DefinitionsResult {
-  const definitions = reader.list(reader.u16(), () => ({
-    ...readDefinition(reader),
-    state: reader.bytes16(),
-  }));
-  return { definitions, resumeAt: readResumeAt(reader) };
-}
-
-function readResumeAt(reader: ByteReader): Uint8Array | undefined {
-  const bytes = reader.bytes16();
-  return bytes.length === 0 ? undefined : bytes;
+  DEFINITIONS_RESULT.write(writer, { definitions: page, resumeAt: next });
 }

@@ -1,14 +1,19 @@
 /**
  * The query for the versions of one key, including its removals, newest first.
  *
- * In the wire formats below, a middle dot means "followed by", and `u8+x` is x prefixed with its u8
- * length.
- *
- *   query:  u8+namespace · u16+key · u64 below (0: no bound) · u32 limit · u32 bytes max
  *   result: u64 oldest · u32 count · that many u32+record · u64 resume below (0: last page)
  *           · attributions
  */
-import { type ByteReader, ByteWriter, decodeUtf8, encodeUtf8, type Revision } from '@kvstore/std';
+import {
+  type ByteReader,
+  ByteWriter,
+  constant,
+  Field,
+  type Revision,
+  struct,
+  type ValueOf,
+  zeroAsNone,
+} from '@kvstore/std';
 import { ownAttribution, writeAttribution } from '../authors/attribution.ts';
 import { Attributions, AttributionsWriter, itemCountOf } from '../authors/attributions.ts';
 import { lookUpAttribution } from '../authors/change-value.ts';
@@ -23,26 +28,27 @@ import { readModRevision, readRecord32, type StoredRecord } from '../records/sto
 import { RESULT_BYTES_MAX } from './result.ts';
 import type { Slice } from './slice.ts';
 
-export interface HistoryQuery {
-  readonly kind: 'history';
-  readonly namespace: string;
-  readonly key: Uint8Array;
+export type HistoryQuery = ValueOf<typeof HISTORY_QUERY>;
+export const HISTORY_QUERY = struct({
+  kind: constant('history'),
+  namespace: Field.text8,
+  key: Field.bytes16,
   /**
    * Only versions below this revision are returned, or all versions if undefined. Later pages pass
    * the previous page's `resumeBelow`.
    */
-  readonly below: Revision | undefined;
+  below: zeroAsNone(Field.revision),
   /**
    * The maximum number of versions in a page, at least 1. A page may have fewer even if more
    * follow.
    */
-  readonly limit: number;
+  limit: Field.u32,
   /**
    * The byte limit for the records in a page. The first one always fits. `RESULT_BYTES_MAX` applies
    * in any case.
    */
-  readonly bytesMax: number;
-}
+  bytesMax: Field.u32,
+});
 
 export interface HistoryResult {
   /**
@@ -58,39 +64,15 @@ export interface HistoryResult {
 
 const LENGTH_PREFIX_BYTES = 4;
 
-export function writeHistoryQuery(writer: ByteWriter, query: HistoryQuery): void {
-  writer
-    .bytes8(encodeUtf8(query.namespace))
-    .bytes16(query.key)
-    .u64(query.below ?? 0)
-    .u32(query.limit)
-    .u32(query.bytesMax);
-}
-
-export function readHistoryQuery(reader: ByteReader): HistoryQuery {
-  return {
-    kind: 'history',
-    namespace: decodeUtf8(reader.bytes8()),
-    key: reader.bytes16(),
-    below: revisionUnlessZero(reader.u64()),
-    limit: reader.u32(),
-    bytesMax: reader.u32(),
-  };
-}
-
 export function readHistoryResult(reader: ByteReader): HistoryResult {
   const oldest = reader.u64() as Revision;
   const count = reader.u32();
   return {
     oldest,
     versions: reader.list(itemCountOf(count), readRecord32),
-    resumeBelow: revisionUnlessZero(reader.u64()),
+    resumeBelow: (reader.u64() || undefined) as Revision | undefined,
     attributions: new Attributions(reader, count),
   };
-}
-
-function revisionUnlessZero(revision: number): Revision | undefined {
-  return revision === 0 ? undefined : (revision as Revision);
 }
 
 /** Runs the query, and appends the encoded result to `writer`. `slice` is the page's work budget. */

@@ -3,6 +3,7 @@
  * total over all namespaces. Most stores have at most one large namespace. The small namespaces are
  * counted key by key, and subtracting their counts from the total gives the count of the large one.
  */
+import { Field, struct, type ValueOf } from '@kvstore/std';
 import type { TrackedStore } from '../dead-ranges/tracked-store.ts';
 import {
   decodeIdentity,
@@ -19,12 +20,13 @@ import { KeyWalk } from './key-walk.ts';
 import { mayHaveExpiredKeys, type ReadPoint, type QueryableState } from './read-point.ts';
 import { Slice } from './slice.ts';
 
-export interface NamespaceCount {
-  readonly name: string;
-  readonly keys: number;
+export type NamespaceCount = ValueOf<typeof NAMESPACE_COUNT>;
+export const NAMESPACE_COUNT = struct({
+  name: Field.text8,
+  keys: Field.u64,
   /** The total size of the keys and values. */
-  readonly bytes: number;
-}
+  bytes: Field.u64,
+});
 
 /** A namespace is small if it has at most this many stored versions of keys, including old versions. */
 const SMALL_VERSIONS_MAX = 1_000;

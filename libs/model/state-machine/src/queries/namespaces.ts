@@ -3,22 +3,16 @@
  * sometimes be derived at once from the store's totals. Otherwise each query does a bounded part of
  * the counting, called a slice. All slices use the same read point (revision and log time), so
  * their sum is consistent.
- *
- * In the encoding, `·` means "followed by", and `u8+x` means x preceded by its length as a u8.
- *
- *   query:    read point · position
- *   result:   read point · u16 count · count × (u8+name · u64 keys · u64 bytes) · position
- *   position: u8+namespace · u16+key
- *
- * The position says where counting resumes. Both its parts are empty in the first query and in the
- * last result.
  */
 import {
-  type ByteReader,
   type ByteWriter,
+  constant,
+  converted,
   DecodeError,
-  decodeUtf8,
-  encodeUtf8,
+  Field,
+  list,
+  struct,
+  type ValueOf,
 } from '@kvstore/std';
 import type { TrackedStore } from '../dead-ranges/tracked-store.ts';
 import {
@@ -27,70 +21,48 @@ import {
   newestVersionKey,
   VERSIONS_START,
 } from '../keys/ordered-keys.ts';
-import { countFrom, countsFromTotals, type NamespaceCount, namespaceAt } from './known-counts.ts';
 import {
-  type ReadPoint,
-  readReadPoint,
-  type QueryableState,
-  writeReadPoint,
-} from './read-point.ts';
+  countFrom,
+  countsFromTotals,
+  NAMESPACE_COUNT,
+  namespaceAt,
+  type NamespaceCount,
+} from './known-counts.ts';
+import { type QueryableState, READ_POINT, type ReadPoint, resultPoint } from './read-point.ts';
 import { Slice } from './slice.ts';
 
-export interface NamespacesQuery {
-  readonly kind: 'namespaces';
+/** Where counting resumes. */
+export type NamespacesPosition = ValueOf<typeof POSITION>;
+const POSITION = struct({ namespace: Field.text8, key: Field.bytes16 });
+const NO_POSITION: NamespacesPosition = { namespace: '', key: new Uint8Array(0) };
+
+const OPTIONAL_POSITION = converted(POSITION, {
+  fromStored(position) {
+    if (position.namespace !== '') return position;
+    if (position.key.length > 0) throw new DecodeError('a key without its namespace');
+    return undefined;
+  },
+  toStored: (position) => position ?? NO_POSITION,
+});
+
+export type NamespacesQuery = ValueOf<typeof NAMESPACES_QUERY>;
+export const NAMESPACES_QUERY = struct({
+  kind: constant('namespaces'),
   /** Undefined reads the current state. Later slices pass the read point of the first slice. */
-  readonly at: ReadPoint | undefined;
+  at: READ_POINT,
   /** Where the previous slice ended. Undefined for the first slice. */
-  readonly resumeAt: NamespacesPosition | undefined;
-}
+  resumeAt: OPTIONAL_POSITION,
+});
 
-export interface NamespacesPosition {
-  readonly namespace: string;
-  readonly key: Uint8Array;
-}
-
-export interface NamespacesResult {
+export type NamespacesResult = ValueOf<typeof NAMESPACES_RESULT>;
+export const NAMESPACES_RESULT = struct({
   /** The point that was read, for later slices. */
-  readonly at: ReadPoint;
+  at: resultPoint('namespaces without their point'),
   /** The counts of this slice. The last namespace may continue in the next slice. */
-  readonly namespaces: readonly NamespaceCount[];
+  namespaces: list(Field.u16, NAMESPACE_COUNT),
   /** Where the next slice begins. Undefined after the last slice. */
-  readonly resumeAt: NamespacesPosition | undefined;
-}
-
-export function writeNamespacesQuery(writer: ByteWriter, query: NamespacesQuery): void {
-  writeReadPoint(writer, query.at);
-  writePosition(writer, query.resumeAt);
-}
-
-export function readNamespacesQuery(reader: ByteReader): NamespacesQuery {
-  return { kind: 'namespaces', at: readReadPoint(reader), resumeAt: readPosition(reader) };
-}
-
-export function readNamespacesResult(reader: ByteReader): NamespacesResult {
-  const at = readReadPoint(reader);
-  if (at === undefined) throw new DecodeError('namespaces without their point');
-  const namespaces = reader.list(reader.u16(), () => ({
-    name: decodeUtf8(reader.bytes8()),
-    keys: reader.u64(),
-    bytes: reader.u64(),
-  }));
-  return { at, namespaces, resumeAt: readPosition(reader) };
-}
-
-function writePosition(writer: ByteWriter, position: NamespacesPosition | undefined): void {
-  writer.bytes8(encodeUtf8(position?.namespace ?? '')).bytes16(position?.key ?? NONE);
-}
-
-function readPosition(reader: ByteReader): NamespacesPosition | undefined {
-  const namespace = decodeUtf8(reader.bytes8());
-  const key = reader.bytes16();
-  if (namespace !== '') return { namespace, key };
-  if (key.length > 0) throw new DecodeError('a key without its namespace');
-  return undefined;
-}
-
-const NONE = new Uint8Array(0);
+  resumeAt: OPTIONAL_POSITION,
+});
 
 /**
  * Runs the query, and appends the encoded result to `writer`. `at` is the point to read: the
@@ -103,7 +75,6 @@ export function runNamespaces(
   isTimeUp: () => boolean,
   writer: ByteWriter,
 ): void {
-  writeReadPoint(writer, at);
   // For the current state, try to derive all counts at once from the store's totals.
   const isFirstSliceOfCurrentState = query.at === undefined && query.resumeAt === undefined;
   const derivedCounts = isFirstSliceOfCurrentState ? countsFromTotals(source, isTimeUp) : undefined;
@@ -111,11 +82,7 @@ export function runNamespaces(
     derivedCounts === undefined
       ? countSlice(source.store, query.resumeAt, at, new Slice(isTimeUp))
       : { namespaces: derivedCounts, resumeAt: undefined };
-  writer.u16(namespaces.length);
-  for (const { name, keys, bytes } of namespaces) {
-    writer.bytes8(encodeUtf8(name)).u64(keys).u64(bytes);
-  }
-  writePosition(writer, resumeAt);
+  NAMESPACES_RESULT.write(writer, { at, namespaces, resumeAt });
 }
 
 /**

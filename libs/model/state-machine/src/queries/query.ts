@@ -3,224 +3,126 @@
  * while a log entry is being applied. Its result is encoded directly from the store, so each record
  * is copied only once.
  *
- * A query is encoded as a u8 kind (`QueryKind`), followed by the fields of that kind. Its result
- * starts with the same kind, followed by the result's fields. The exceptions:
+ * A query is encoded as a u8 kind (its number in `FORMATS`), followed by the fields of that kind.
+ * Its result starts with the same kind, followed by the result's fields. The exceptions:
  *   - A lease query by an etcd id is sent as the kind `WIDE_LEASE`, but its result has the kind
  *     `lease`.
  *   - If the revision is compacted, the result is kind 4, followed by the oldest revision as a u64.
  *   - If the revision is in the future, the result is only the kind 5.
  */
 import {
+  assert,
   assertNever,
   ByteReader,
   ByteWriter,
+  constant,
   DecodeError,
-  decodeUtf8,
-  encodeUtf8,
+  Field,
+  layout,
+  type Layout,
   type Revision,
+  struct,
+  type ValueOf,
 } from '@kvstore/std';
-import { readStoredRules, type StoredRules, writeStoredRules } from '../access-rules.ts';
+import { STORED_RULES } from '../access-rules.ts';
+import { ACTIVE_QUERY, readActiveResult } from '../formats/active-query.ts';
+import { FOLDER_USAGE_QUERY, readFolderUsage } from '../formats/folder-usage-query.ts';
+import { readIndexQuery, readIndexResult, writeIndexQuery } from '../formats/index-query.ts';
 import {
-  type ActiveQuery,
-  type ActiveResult,
-  readActiveQuery,
-  readActiveResult,
-  writeActiveQuery,
-} from '../formats/active-query.ts';
-import {
-  type FolderUsage,
-  type FolderUsageQuery,
-  readFolderUsage,
-  readFolderUsageQuery,
-  writeFolderUsageQuery,
-} from '../formats/folder-usage-query.ts';
-import {
-  type IndexQuery,
-  type IndexResult,
-  readIndexQuery,
-  readIndexResult,
-  writeIndexQuery,
-} from '../formats/index-query.ts';
-import {
-  type IndexChangesQuery,
-  type IndexChangesResult,
-  type IndexTermsQuery,
-  type IndexTermsResult,
-  readIndexChangesQuery,
+  INDEX_CHANGES_QUERY,
+  INDEX_TERMS_QUERY,
+  INDEX_TERMS_RESULT,
   readIndexChangesResult,
-  readIndexTermsQuery,
-  readIndexTermsResult,
-  writeIndexChangesQuery,
-  writeIndexTermsQuery,
 } from '../formats/live-query.ts';
 import type { Keyspace } from '../keys/keyspace.ts';
-import { type MirrorState, readMirrorState } from '../formats/mirror-state.ts';
-import { readRetained, type RetentionStatus, writeRetained } from '../history/retention.ts';
-import {
-  type ChangesQuery,
-  type ChangesResult,
-  readChangesQuery,
-  readChangesResult,
-  runChanges,
-  unreadableChanges,
-  writeChangesQuery,
-} from './changes.ts';
-import {
-  type ChunkQuery,
-  type ChunkResult,
-  readChunkQuery,
-  readChunkResult,
-  runChunk,
-  writeChunkQuery,
-} from './chunk.ts';
-import {
-  type DefinitionsQuery,
-  type DefinitionsResult,
-  readDefinitionsQuery,
-  readDefinitionsResult,
-  runDefinitions,
-  writeDefinitionsQuery,
-} from './definitions.ts';
-import {
-  type HistoryQuery,
-  type HistoryResult,
-  readHistoryQuery,
-  readHistoryResult,
-  runHistory,
-  writeHistoryQuery,
-} from './history.ts';
-import {
-  type LeaseQuery,
-  type LeaseResult,
-  readLeaseQuery,
-  readLeaseResult,
-  runLease,
-  writeLeaseQuery,
-} from './lease.ts';
-import {
-  type LeasesQuery,
-  type LeasesResult,
-  readLeasesQuery,
-  readLeasesResult,
-  runLeases,
-  writeLeasesQuery,
-} from './leases.ts';
-import {
-  type NamespacesQuery,
-  type NamespacesResult,
-  readNamespacesQuery,
-  readNamespacesResult,
-  runNamespaces,
-  writeNamespacesQuery,
-} from './namespaces.ts';
+import { MIRROR_STATE } from '../formats/mirror-state.ts';
+import { RETENTION_STATUS } from '../history/retention.ts';
+import { CHANGES_QUERY, readChangesResult, runChanges, unreadableChanges } from './changes.ts';
+import { CHUNK_QUERY, CHUNK_RESULT, runChunk } from './chunk.ts';
+import { DEFINITIONS_QUERY, DEFINITIONS_RESULT, runDefinitions } from './definitions.ts';
+import { HISTORY_QUERY, readHistoryResult, runHistory } from './history.ts';
+import { readLeaseQuery, readLeaseResult, runLease, writeLeaseQuery } from './lease.ts';
+import { LEASES_QUERY, LEASES_RESULT, runLeases } from './leases.ts';
+import { NAMESPACES_QUERY, NAMESPACES_RESULT, runNamespaces } from './namespaces.ts';
 import { RangeResult } from './range-result.ts';
-import {
-  type RangeQuery,
-  type RangeSource,
-  readRangeQuery,
-  runRange,
-  writeRangeQuery,
-} from './range.ts';
+import { type RangeSource, readRangeQuery, runRange, writeRangeQuery } from './range.ts';
 import { type ReadPoint, resolveReadPoint, type Unreadable } from './read-point.ts';
 import { Slice } from './slice.ts';
-import { readTimeQuery, readTimeResult, runTime, type TimeQuery, type TimeResult } from './time.ts';
-import {
-  readUsageQuery,
-  readUsageResult,
-  type UsageQuery,
-  type UsageResult,
-  writeUsageQuery,
-} from '../formats/usage-query.ts';
+import { runTime, TIME_QUERY, TIME_RESULT } from './time.ts';
+import { USAGE_QUERY, USAGE_RESULT } from '../formats/usage-query.ts';
 
 /** Asks how much history is kept. */
-export interface RetentionQuery {
-  readonly kind: 'retention';
-}
+const RETENTION_QUERY = struct({ kind: constant('retention') });
 
 /** Asks for the revision up to which an etcd client has compacted a namespace (`compaction-marks.ts`). */
-interface CompactionQuery {
-  readonly kind: 'compaction';
-  readonly namespace: string;
-}
+const COMPACTION_QUERY = struct({ kind: constant('compaction'), namespace: Field.text8 });
+const COMPACTION_RESULT = struct({ oldest: Field.revision });
 
 /** Asks for the access rules. */
-export interface AccessQuery {
-  readonly kind: 'access';
-}
+export type AccessQuery = ValueOf<typeof ACCESS_QUERY>;
+const ACCESS_QUERY = struct({ kind: constant('access') });
 
 /** Asks for the store's role in mirroring, such as primary or standby. */
-interface MirrorQuery {
-  readonly kind: 'mirror';
-}
+const MIRROR_QUERY = struct({ kind: constant('mirror') });
+const MIRROR_RESULT = struct({
+  /** The revision of the access rules. */
+  access: Field.u64,
+  ...MIRROR_STATE.fields,
+});
 
-export type Query =
-  | RangeQuery
-  | IndexQuery
-  | IndexChangesQuery
-  | IndexTermsQuery
-  | HistoryQuery
-  | NamespacesQuery
-  | UsageQuery
-  | FolderUsageQuery
-  | ChangesQuery
-  | LeaseQuery
-  | LeasesQuery
-  | RetentionQuery
-  | TimeQuery
-  | CompactionQuery
-  | ChunkQuery
-  | AccessQuery
-  | MirrorQuery
-  | ActiveQuery
-  | DefinitionsQuery;
+const RANGE_QUERY = layout({ read: readRangeQuery, write: writeRangeQuery });
+const INDEX_QUERY = layout({ read: readIndexQuery, write: writeIndexQuery });
+const LEASE_QUERY = layout({
+  read: (reader) => readLeaseQuery(reader, /* isWide */ false),
+  write: writeLeaseQuery,
+});
 
-interface Results {
-  readonly range: RangeResult;
-  readonly index: IndexResult;
-  readonly 'index-changes': IndexChangesResult;
-  readonly 'index-terms': IndexTermsResult;
-  readonly history: HistoryResult;
-  readonly namespaces: NamespacesResult;
-  readonly usage: UsageResult;
-  readonly 'folder-usage': FolderUsage;
-  readonly lease: LeaseResult;
-  readonly leases: LeasesResult;
-  readonly changes: ChangesResult;
-  readonly retention: RetentionStatus;
-  readonly time: TimeResult;
-  readonly compaction: { readonly oldest: Revision };
-  readonly chunk: ChunkResult;
-  readonly access: StoredRules;
-  /** `access`: revision of the access rules. */
-  readonly mirror: MirrorState & { readonly access: number };
-  readonly active: ActiveResult;
-  readonly definitions: DefinitionsResult;
-}
+/** Lists all kinds of queries. A number is never reused. */
+const FORMATS = {
+  range: format(1, RANGE_QUERY, (reader) => new RangeResult(reader)),
+  history: format(2, HISTORY_QUERY, readHistoryResult),
+  namespaces: format(3, NAMESPACES_QUERY, NAMESPACES_RESULT.read),
+  changes: format(6, CHANGES_QUERY, readChangesResult),
+  lease: format(7, LEASE_QUERY, readLeaseResult),
+  retention: format(8, RETENTION_QUERY, RETENTION_STATUS.read),
+  chunk: format(9, CHUNK_QUERY, CHUNK_RESULT.read),
+  access: format(10, ACCESS_QUERY, STORED_RULES.read),
+  definitions: format(11, DEFINITIONS_QUERY, DEFINITIONS_RESULT.read),
+  mirror: format(12, MIRROR_QUERY, MIRROR_RESULT.read),
+  index: format(14, INDEX_QUERY, readIndexResult),
+  usage: format(17, USAGE_QUERY, USAGE_RESULT.read),
+  active: format(18, ACTIVE_QUERY, readActiveResult),
+  leases: format(19, LEASES_QUERY, LEASES_RESULT.read),
+  compaction: format(20, COMPACTION_QUERY, COMPACTION_RESULT.read),
+  'index-changes': format(22, INDEX_CHANGES_QUERY, readIndexChangesResult),
+  'index-terms': format(23, INDEX_TERMS_QUERY, INDEX_TERMS_RESULT.read),
+  'folder-usage': format(24, FOLDER_USAGE_QUERY, readFolderUsage),
+  time: format(25, TIME_QUERY, TIME_RESULT.read),
+};
+type Formats = typeof FORMATS;
+
+export type Query = ValueOf<Formats[keyof Formats]['query']>;
 
 /** The result type of a query type. */
 export type ResultOf<Q extends Query> = Results[Q['kind']];
+type Results = { readonly [Kind in keyof Formats]: ReturnType<Formats[Kind]['readResult']> };
 
-const QueryKind = {
-  range: 1,
-  history: 2,
-  namespaces: 3,
-  usage: 17,
-  changes: 6,
-  lease: 7,
-  retention: 8,
-  chunk: 9,
-  access: 10,
-  definitions: 11,
-  mirror: 12,
-  index: 14,
-  active: 18,
-  leases: 19,
-  compaction: 20,
-  'index-changes': 22,
-  'index-terms': 23,
-  'folder-usage': 24,
-  time: 25,
-} as const;
+function format<Q, Result>(
+  number: number,
+  query: Layout<Q>,
+  readResult: (reader: ByteReader) => Result,
+) {
+  return { number, query, readResult };
+}
+
+const QUERIES_BY_NUMBER = new Map(
+  Object.values(FORMATS).map(({ number, query }) => [number, query]),
+);
+assert(
+  QUERIES_BY_NUMBER.size === Object.keys(FORMATS).length,
+  'each kind of query must have a unique number',
+);
+
 /** The kind of a lease query by wide id, the 64-bit lease id of etcd's API. */
 const WIDE_LEASE = 21;
 /** Result kinds for a revision that cannot be read, because it is compacted or does not exist yet. */
@@ -256,66 +158,10 @@ export function revisionNeededBy(query: Query): Revision | undefined {
 
 export function encodeQuery(query: Query): Uint8Array {
   const hasWideLeaseId = query.kind === 'lease' && typeof query.lease === 'bigint';
-  const writer = ByteWriter.pooled(INITIAL_BUFFER_BYTES).u8(
-    hasWideLeaseId ? WIDE_LEASE : QueryKind[query.kind],
-  );
-  switch (query.kind) {
-    case 'range':
-      writeRangeQuery(writer, query);
-      break;
-    case 'index':
-      writeIndexQuery(writer, query);
-      break;
-    case 'index-changes':
-      writeIndexChangesQuery(writer, query);
-      break;
-    case 'index-terms':
-      writeIndexTermsQuery(writer, query);
-      break;
-    case 'history':
-      writeHistoryQuery(writer, query);
-      break;
-    case 'namespaces':
-      writeNamespacesQuery(writer, query);
-      break;
-    case 'usage':
-      writeUsageQuery(writer, query);
-      break;
-    case 'folder-usage':
-      writeFolderUsageQuery(writer, query);
-      break;
-    case 'lease':
-      writeLeaseQuery(writer, query);
-      break;
-    case 'leases':
-      writeLeasesQuery(writer, query);
-      break;
-    case 'changes':
-      writeChangesQuery(writer, query);
-      break;
-    case 'retention':
-    case 'access':
-    case 'mirror':
-      break;
-    case 'compaction':
-      writer.bytes8(encodeUtf8(query.namespace));
-      break;
-    case 'time':
-      writer.u64(query.time);
-      break;
-    case 'chunk':
-      writeChunkQuery(writer, query);
-      break;
-    case 'active':
-      writeActiveQuery(writer, query);
-      break;
-    case 'definitions':
-      writeDefinitionsQuery(writer, query);
-      break;
-    default:
-      assertNever(query);
-  }
-  return writer.finish();
+  const { number, query: fields } = FORMATS[query.kind];
+  const writer = ByteWriter.pooled(INITIAL_BUFFER_BYTES).u8(hasWideLeaseId ? WIDE_LEASE : number);
+  // The compiler cannot tell that the layout and the query are of the same kind.
+  return fields.write(writer, query as never).finish();
 }
 
 /** Throws `DecodeError`. Byte arrays in the query share memory with `bytes`. */
@@ -327,50 +173,11 @@ export function decodeQuery(bytes: Uint8Array): Query {
 }
 
 function readQuery(reader: ByteReader): Query {
-  switch (reader.u8()) {
-    case QueryKind.range:
-      return readRangeQuery(reader);
-    case QueryKind.index:
-      return readIndexQuery(reader);
-    case QueryKind['index-changes']:
-      return readIndexChangesQuery(reader);
-    case QueryKind['index-terms']:
-      return readIndexTermsQuery(reader);
-    case QueryKind.history:
-      return readHistoryQuery(reader);
-    case QueryKind.namespaces:
-      return readNamespacesQuery(reader);
-    case QueryKind.usage:
-      return readUsageQuery(reader);
-    case QueryKind['folder-usage']:
-      return readFolderUsageQuery(reader);
-    case QueryKind.lease:
-      return readLeaseQuery(reader, /* isWide */ false);
-    case WIDE_LEASE:
-      return readLeaseQuery(reader, /* isWide */ true);
-    case QueryKind.leases:
-      return readLeasesQuery(reader);
-    case QueryKind.changes:
-      return readChangesQuery(reader);
-    case QueryKind.retention:
-      return { kind: 'retention' };
-    case QueryKind.time:
-      return readTimeQuery(reader);
-    case QueryKind.compaction:
-      return { kind: 'compaction', namespace: decodeUtf8(reader.bytes8()) };
-    case QueryKind.chunk:
-      return readChunkQuery(reader);
-    case QueryKind.mirror:
-      return { kind: 'mirror' };
-    case QueryKind.active:
-      return readActiveQuery(reader);
-    case QueryKind.access:
-      return { kind: 'access' };
-    case QueryKind.definitions:
-      return readDefinitionsQuery(reader);
-    default:
-      throw new DecodeError('unknown query');
-  }
+  const number = reader.u8();
+  if (number === WIDE_LEASE) return readLeaseQuery(reader, /* isWide */ true);
+  const fields = QUERIES_BY_NUMBER.get(number);
+  if (fields === undefined) throw new DecodeError('unknown query');
+  return fields.read(reader);
 }
 
 /** The context in which a feature runs a query. */
@@ -415,7 +222,7 @@ export function runQuery(
     // `readPoint` has a `kind` only if it is an `Unreadable`: the revision is compacted, or in the
     // future.
     if ('kind' in readPoint) return writeUnreadable(writer, readPoint);
-    writer.u8(QueryKind[query.kind]);
+    writer.u8(FORMATS[query.kind].number);
     if (query.kind === 'range') return runRange(source, query, readPoint, isTimeUp, writer);
     if (query.kind === 'namespaces')
       return runNamespaces(source, query, readPoint, isTimeUp, writer);
@@ -426,7 +233,7 @@ export function runQuery(
   const unreadable =
     innerQuery.kind === 'changes' ? unreadableChanges(state, innerQuery.at) : undefined;
   if (unreadable !== undefined) return writeUnreadable(writer, unreadable);
-  writer.u8(QueryKind[query.kind]);
+  writer.u8(FORMATS[query.kind].number);
   switch (query.kind) {
     case 'history':
       return runHistory(store, query, state, new Slice(isTimeUp), writer);
@@ -443,7 +250,7 @@ export function runQuery(
     case 'leases':
       return runLeases(source.leases, query, new Slice(isTimeUp), writer);
     case 'retention':
-      return writeRetained(writer, source.retention.retained);
+      return void RETENTION_STATUS.write(writer, source.retention.retained);
     case 'time':
       return runTime(source, query, writer);
     case 'compaction':
@@ -458,7 +265,7 @@ export function runQuery(
       return features.query(query, { at: readPoint, slice: new Slice(isTimeUp), writer });
     }
     case 'access':
-      return writeStoredRules(writer, source.access.stored);
+      return void STORED_RULES.write(writer, source.access.stored);
     case 'definitions':
       return runDefinitions(store, keyspace, query, writer);
     default:
@@ -491,47 +298,7 @@ function readResult(
     return { kind: 'compacted', oldest: reader.u64() as Revision };
   }
   if (kind === UnreadableKind.future) return { kind: 'future' };
-  if (kind !== QueryKind[queryKind]) throw new DecodeError('the result of another query');
-  switch (queryKind) {
-    case 'range':
-      return new RangeResult(reader);
-    case 'index':
-      return readIndexResult(reader);
-    case 'index-changes':
-      return readIndexChangesResult(reader);
-    case 'index-terms':
-      return readIndexTermsResult(reader);
-    case 'history':
-      return readHistoryResult(reader);
-    case 'namespaces':
-      return readNamespacesResult(reader);
-    case 'usage':
-      return readUsageResult(reader);
-    case 'folder-usage':
-      return readFolderUsage(reader);
-    case 'lease':
-      return readLeaseResult(reader);
-    case 'leases':
-      return readLeasesResult(reader);
-    case 'changes':
-      return readChangesResult(reader);
-    case 'retention':
-      return readRetained(reader);
-    case 'time':
-      return readTimeResult(reader);
-    case 'compaction':
-      return { oldest: reader.u64() as Revision };
-    case 'chunk':
-      return readChunkResult(reader);
-    case 'mirror':
-      return { access: reader.u64(), ...readMirrorState(reader) };
-    case 'active':
-      return readActiveResult(reader);
-    case 'access':
-      return readStoredRules(reader);
-    case 'definitions':
-      return readDefinitionsResult(reader);
-    default:
-      return assertNever(queryKind);
-  }
+  const expected = FORMATS[queryKind];
+  if (kind !== expected.number) throw new DecodeError('the result of another query');
+  return expected.readResult(reader);
 }

@@ -7,7 +7,16 @@
  *   the current state   u8 0
  *   a given point       u8 1 · u64 revision · u64 log time (0 if undefined)
  */
-import type { ByteReader, ByteWriter, LogTimeMs, Revision } from '@kvstore/std';
+import {
+  type ByteReader,
+  type ByteWriter,
+  converted,
+  DecodeError,
+  layout,
+  type Layout,
+  type LogTimeMs,
+  type Revision,
+} from '@kvstore/std';
 import type { AccessRules } from '../access-rules.ts';
 import type { CompactionMarks } from '../history/compaction-marks.ts';
 import type { TrackedStore } from '../dead-ranges/tracked-store.ts';
@@ -58,6 +67,20 @@ export function resolveReadPoint(
 /** Whether any key may have expired without having been removed yet. */
 export function mayHaveExpiredKeys({ expiry, state }: QueryableState): boolean {
   return (expiry.earliestDueAt ?? Infinity) <= state.logTime;
+}
+
+/** The point that a query asks for. Undefined means the current state. */
+export const READ_POINT = layout({ read: readReadPoint, write: writeReadPoint });
+
+/** The point that a result was read at. `missingReason` is the error for a result without one. */
+export function resultPoint(missingReason: string): Layout<ReadPoint> {
+  return converted(READ_POINT, {
+    fromStored(at) {
+      if (at === undefined) throw new DecodeError(missingReason);
+      return at;
+    },
+    toStored: (at) => at,
+  });
 }
 
 export function writeReadPoint(writer: ByteWriter, at: ReadPoint | undefined): void {

@@ -1,46 +1,33 @@
-/**
- * Asks for the last revision at or before a log time.
- *
- *   query    u64 time
- *   result   u64 revision (0: none) · u64 log time · u64 oldest revision · u64 oldest time (0: none)
- */
-import type { ByteReader, ByteWriter, LogTimeMs, Revision } from '@kvstore/std';
+/** Asks for the last revision at or before a log time. */
+import { type ByteWriter, constant, Field, struct, type ValueOf, zeroAsNone } from '@kvstore/std';
 import type { QueryableState } from './read-point.ts';
 
-export interface TimeQuery {
-  readonly kind: 'time';
-  readonly time: LogTimeMs;
-}
+export type TimeQuery = ValueOf<typeof TIME_QUERY>;
+export const TIME_QUERY = struct({
+  kind: constant('time'),
+  time: Field.logTime,
+});
 
-export interface TimeResult {
+export const TIME_RESULT = struct({
   /** Undefined if the time is before `oldestTime`. */
-  readonly revision: Revision | undefined;
+  revision: zeroAsNone(Field.revision),
   /** The time of the last entry. Until it is above the query's time, `revision` may still rise. */
-  readonly logTime: LogTimeMs;
+  logTime: Field.logTime,
   /** The oldest readable revision. 0 while no history was dropped. */
-  readonly oldest: Revision;
+  oldest: Field.revision,
   /** The oldest readable time. Undefined if nothing was ever written. */
-  readonly oldestTime: LogTimeMs | undefined;
-}
-
-export function readTimeQuery(reader: ByteReader): TimeQuery {
-  return { kind: 'time', time: reader.u64() as LogTimeMs };
-}
+  oldestTime: zeroAsNone(Field.logTime),
+});
 
 export function runTime(
   { retention, state }: QueryableState,
   { time }: TimeQuery,
   writer: ByteWriter,
 ): void {
-  writer.u64(retention.readableRevisionAt(time) ?? 0).u64(state.logTime);
-  writer.u64(state.watermark).u64(retention.oldestTime ?? 0);
-}
-
-export function readTimeResult(reader: ByteReader): TimeResult {
-  return {
-    revision: (reader.u64() || undefined) as Revision | undefined,
-    logTime: reader.u64() as LogTimeMs,
-    oldest: reader.u64() as Revision,
-    oldestTime: (reader.u64() || undefined) as LogTimeMs | undefined,
-  };
+  TIME_RESULT.write(writer, {
+    revision: retention.readableRevisionAt(time),
+    logTime: state.logTime,
+    oldest: state.watermark,
+    oldestTime: retention.oldestTime,
+  });
 }

@@ -23,14 +23,7 @@
  *   KEPT_CREATION_KEY:     u64 revision of the last restore below level 31, or 0
  *   RESET_BY_RESTORE_KEY:  u64 revision, then u64 log time
  */
-import {
-  ByteReader,
-  ByteWriter,
-  logTimeMs,
-  type LogTimeMs,
-  revision,
-  type Revision,
-} from '@kvstore/std';
+import { Field, type Layout, type Revision, struct, type ValueOf } from '@kvstore/std';
 import {
   KEPT_CREATION_KEY,
   RESET_BY_RESTORE_KEY,
@@ -64,8 +57,10 @@ interface Restore {
    * Set if the store has had a restore below feature level 26. Records from before that restore's
    * `revision` are read as version 1, written at time `at`.
    */
-  readonly reset: { readonly revision: Revision; readonly at: LogTimeMs } | undefined;
+  readonly reset: ValueOf<typeof RESET> | undefined;
 }
+
+const RESET = struct({ revision: Field.revision, at: Field.logTime });
 
 const NOTHING = new Uint8Array(0);
 /** All that `adjustRecord` needs of the key of a version. */
@@ -73,8 +68,8 @@ const ANY_VERSION_KEY = Uint8Array.of(Space.versions);
 
 export function markRestored(store: OrderedStore, restoreRevision: Revision): void {
   const recreatedAt = readRestore(store)?.recreatedAt ?? 0;
-  store.put(KEPT_CREATION_KEY, new ByteWriter(8).u64(recreatedAt).finish());
-  store.put(RESTORED_KEY, new ByteWriter(8).u64(restoreRevision).finish());
+  store.put(KEPT_CREATION_KEY, Field.u64.encode(recreatedAt));
+  store.put(RESTORED_KEY, Field.u64.encode(restoreRevision));
 }
 
 /**
@@ -92,12 +87,8 @@ export function restoreRevisionOf(store: OrderedStore): Revision | undefined {
 }
 
 function readRestore(store: OrderedStore): Restore | undefined {
-  const revisionIn = (key: Uint8Array) =>
-    decodeIfPresent(store.get(key), (reader) => revision(reader.u64()));
-  const reset = decodeIfPresent(store.get(RESET_BY_RESTORE_KEY), (reader) => ({
-    revision: revision(reader.u64()),
-    at: logTimeMs(reader.u64()),
-  }));
+  const revisionIn = (key: Uint8Array) => decodeIfPresent(store.get(key), Field.revision);
+  const reset = decodeIfPresent(store.get(RESET_BY_RESTORE_KEY), RESET);
   // A store whose last restore was below feature level 26 has only `RESET_BY_RESTORE_KEY`.
   const restoreRevision = revisionIn(RESTORED_KEY) ?? reset?.revision;
   if (restoreRevision === undefined) return undefined;
@@ -107,13 +98,9 @@ function readRestore(store: OrderedStore): Restore | undefined {
 
 function decodeIfPresent<Value>(
   stored: Uint8Array | undefined,
-  read: (reader: ByteReader) => Value,
+  { decode }: Layout<Value>,
 ): Value | undefined {
-  if (stored === undefined) return undefined;
-  const reader = new ByteReader(stored);
-  const value = read(reader);
-  reader.end();
-  return value;
+  return stored && decode(stored);
 }
 
 /**

@@ -4,11 +4,10 @@
  * and the key's record refers to them by the upload's id. Only small uploads are concatenated into
  * one record (`uploaded-values.ts`).
  *
- * In the stored formats, `·` means "followed by", `u8+x` is a u8 length followed by the bytes of x,
+ * In the stored format, `·` means "followed by", `u8+x` is a u8 length followed by the bytes of x,
  * and brackets mark an optional field.
  *
  *   upload  u8+namespace · u32 chunks · u64 bytes · u64 due at · [u64 bytes that it replaces · [u16+key]]
- *   totals  u64 last id · u32 uploads · u64 bytes that are staged · u64 stored chunks
  *
  * Invariants
  *   1. A staged upload has the chunks 0, 1, 2… without a gap, and expires an hour after the last
@@ -27,9 +26,12 @@ import {
   ByteWriter,
   decodeUtf8,
   encodeUtf8,
-  logTimeMs,
+  Field,
   type LogTimeMs,
+  logTimeMs,
   type Revision,
+  struct,
+  type ValueOf,
 } from '@kvstore/std';
 import { ReleasedChunks } from './ended-chunks.ts';
 import type { ExpiryIndex } from '../expiry/expiry-index.ts';
@@ -81,14 +83,17 @@ export function quotaChargeOf({
 }
 
 /** Totals for all chunked values, including uploads in progress. */
-export interface StagedTotals {
+export type StagedTotals = ValueOf<typeof STAGED_TOTALS>;
+const STAGED_TOTALS = struct({
   /** The number of unfinished uploads. */
-  readonly uploads: number;
+  uploads: Field.u32,
   /** The total size of the chunks of unfinished uploads. */
-  readonly bytes: number;
+  bytes: Field.u64,
   /** The number of all stored chunks, including those of current values and of old versions. */
-  readonly chunks: number;
-}
+  chunks: Field.u64,
+});
+
+const STORED_TOTALS = struct({ lastId: Field.u64, totals: STAGED_TOTALS });
 
 export interface UploadHooks {
   /** Whether the growth of this namespace has to be computed and checked. */
@@ -123,10 +128,9 @@ export class UploadTable {
     this.releasedChunks = new ReleasedChunks(store, state);
     const stored = store.get(UPLOAD_TOTALS_KEY);
     if (stored === undefined) return;
-    const reader = new ByteReader(stored);
-    this.#lastId = reader.u64();
-    this.#totals = { uploads: reader.u32(), bytes: reader.u64(), chunks: reader.u64() };
-    reader.end();
+    const { lastId, totals } = STORED_TOTALS.decode(stored);
+    this.#lastId = lastId;
+    this.#totals = totals;
   }
 
   get totals(): StagedTotals {
@@ -299,8 +303,7 @@ export class UploadTable {
       'the upload totals must not be negative',
     );
     this.#totals = totals;
-    const writer = new ByteWriter(28).u64(this.#lastId).u32(totals.uploads);
-    this.#store.put(UPLOAD_TOTALS_KEY, writer.u64(totals.bytes).u64(totals.chunks).finish());
+    this.#store.put(UPLOAD_TOTALS_KEY, STORED_TOTALS.encode({ lastId: this.#lastId, totals }));
   }
 }
 

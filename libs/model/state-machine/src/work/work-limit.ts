@@ -2,10 +2,8 @@
  * The work limit: the most work that one atomic change of several keys may cause. The limit is
  * replicated state, so all members decide alike. Apply never depends on the memory size of the
  * local machine.
- *
- *   stored: u64 bytes · u8 is automatic
  */
-import { ByteReader, ByteWriter } from '@kvstore/std';
+import { ByteReader, Field, struct, type ValueOf } from '@kvstore/std';
 import { Space, System } from '../keys/ordered-keys.ts';
 import type { OrderedStore } from '../keys/ordered-store.ts';
 
@@ -22,14 +20,15 @@ const IDLE_BYTES = 128 * MIB;
 const MEMORY_PER_WORK = 8;
 const KEY = Uint8Array.of(Space.system, System.workLimit);
 
-export interface WorkLimit {
-  readonly bytes: number;
+export type WorkLimit = ValueOf<typeof WORK_LIMIT>;
+export const WORK_LIMIT = struct({
+  bytes: Field.u64,
   /**
    * If true, gateways derive the limit from the `workLimitFor` value of the member with the least
    * memory. If false, an operator has set the limit.
    */
-  readonly isAutomatic: boolean;
-}
+  isAutomatic: Field.flag,
+});
 
 /** The highest limit that is safe for a storage with this much memory. */
 export function workLimitFor(memoryBytes: number): number {
@@ -41,17 +40,9 @@ export function workLimitFor(memoryBytes: number): number {
 export function loadWorkLimit(store: OrderedStore): WorkLimit {
   const stored = store.get(KEY);
   if (stored === undefined) return { bytes: WORK_LIMIT_MIN, isAutomatic: true };
-  return readWorkLimit(new ByteReader(stored));
+  return WORK_LIMIT.read(new ByteReader(stored));
 }
 
 export function saveWorkLimit(store: OrderedStore, limit: WorkLimit): void {
-  store.put(KEY, writeWorkLimit(new ByteWriter(9), limit).finish());
-}
-
-export function writeWorkLimit(writer: ByteWriter, { bytes, isAutomatic }: WorkLimit): ByteWriter {
-  return writer.u64(bytes).u8(Number(isAutomatic));
-}
-
-export function readWorkLimit(reader: ByteReader): WorkLimit {
-  return { bytes: reader.u64(), isAutomatic: reader.flag() };
+  store.put(KEY, WORK_LIMIT.encode(limit));
 }

@@ -1,8 +1,6 @@
 /**
  * A quota that holds for each folder below a prefix, and its stored form. It is a definition whose
- * name is the prefix, and whose body has the limits of `quota.ts`. Its state is a record of its own:
- *
- *   state  u64 id · u8 is counting · [u16+cursor]
+ * name is the prefix, and whose body has the limits of `quota.ts`. Its state is a record of its own.
  */
 import {
   type DefinitionId,
@@ -10,7 +8,7 @@ import {
   type NewValue,
   tagBytesOf,
 } from '@kvstore/state-machine';
-import { ByteReader, ByteWriter, encodeUtf8, sharesPrefix } from '@kvstore/std';
+import { copied, encodeUtf8, Field, optional, sharesPrefix, struct } from '@kvstore/std';
 import { decodeQuotaLimits, type QuotaLimits, whyLimitsAreInvalid } from '../quota.ts';
 
 export const FOLDER_QUOTA_KIND = 'folder-quota';
@@ -30,6 +28,8 @@ export interface FolderQuota {
   /** The first key that is not counted yet, or undefined once all are counted. */
   cursor: Uint8Array | undefined;
 }
+
+const STATE = struct({ id: Field.u64, cursor: optional(copied(Field.bytes16)) });
 
 export function folderQuotaId(namespace: string, prefix: string): DefinitionId {
   return { kind: FOLDER_QUOTA_KIND, namespace, name: prefix };
@@ -64,12 +64,7 @@ export function sizeInFolder(
   return key.length + (chunks?.bytes ?? value.length) + tagBytesOf(tags);
 }
 
-export function encodeFolderQuotaState({ id, cursor }: FolderQuota): Uint8Array {
-  const writer = new ByteWriter(16).u64(id);
-  if (cursor === undefined) writer.u8(0);
-  else writer.u8(1).bytes16(cursor);
-  return writer.finish();
-}
+export const encodeFolderQuotaState = STATE.encode;
 
 /** Throws `DecodeError`. */
 export function decodeFolderQuota({
@@ -77,10 +72,7 @@ export function decodeFolderQuota({
   body,
   state,
 }: Pick<FoundDefinition, 'id' | 'body' | 'state'>): FolderQuota {
-  const reader = new ByteReader(state);
-  const id = reader.u64();
-  const cursor = reader.flag() ? new Uint8Array(reader.bytes16()) : undefined;
-  reader.end();
+  const { id, cursor } = STATE.decode(state);
   const limits = decodeQuotaLimits(body);
   return { namespace, prefix, prefixBytes: encodeUtf8(prefix), id, limits, cursor };
 }

@@ -10,6 +10,7 @@
  * Without a key, the backlog continues after the position's `stamp`.
  */
 import {
+  ACTIVE_POSITION,
   type ActivePosition,
   type ActiveQuery,
   type ActiveState,
@@ -24,7 +25,6 @@ import {
   type StampedWrite,
   userKeyOf,
   versionPrefixLength,
-  writeActivePosition,
   writeActiveState,
 } from '@kvstore/state-machine';
 import type { ByteWriter } from '@kvstore/std';
@@ -65,7 +65,7 @@ export function runActiveQuery(
   }
   writer.u16(page.writes.length);
   for (const { stamp, key, record } of page.writes) writer.u64(stamp).bytes16(key).bytes32(record);
-  writeActivePosition(writer, page.next).u8(Number(page.more));
+  ACTIVE_POSITION.write(writer, page.next).u8(Number(page.more));
 }
 
 class Page {

@@ -8,35 +8,35 @@
  *   stamp   a write's hybrid logical timestamp
  *   epoch   a random id that a region picks when it makes the namespace active-active
  *   seed    the region whose namespace already had keys when it became active-active
- *
- * The fields, in order:
- *   u64        `epoch`: the sender's epoch
- *   u64        `peerEpoch`: the receiver's epoch, or 0 if unknown
- *   u8         1 if the sender is the seed
- *   u64        `acknowledged`: the stamp up to which the sender has the receiver's writes
- *   position   `next`: where the receiver continues reading
- *   u16        the number of stamps, followed by a u64 for each
- *   the rest   `MirrorItem`s: one write for each stamp, or one chunk of a large value
  */
 import {
+  ACTIVE_POSITION,
   type ActivePosition,
   type ActiveResult,
   type ActiveState,
-  decodeMirrorItems,
+  MIRROR_ITEMS,
   type MirrorItem,
-  readActivePosition,
-  writeActivePosition,
-  writeMirrorItem,
 } from '@kvstore/state-machine';
-import { ByteReader, ByteWriter } from '@kvstore/std';
+import { Field, list, struct, type ValueOf } from '@kvstore/std';
 
-export interface Part extends Pick<ActiveState, 'epoch' | 'peerEpoch' | 'isSeed'> {
+export type Part = ValueOf<typeof PART>;
+const PART = struct({
+  /** The sender's epoch. */
+  epoch: Field.u64,
+  /** The receiver's epoch, or 0 if unknown. */
+  peerEpoch: Field.u64,
+  /** Whether the sender is the seed. */
+  isSeed: Field.flag,
   /** The sender had received its peer's writes up to this stamp when it read the part. */
-  readonly acknowledged: number;
-  readonly next: ActivePosition;
-  readonly stamps: readonly number[];
-  readonly items: readonly MirrorItem[];
-}
+  acknowledged: Field.u64,
+  /** Where the receiver continues reading. */
+  next: ACTIVE_POSITION,
+  stamps: list(Field.u16, Field.u64),
+  /** One write for each stamp, or one chunk of a large value. */
+  items: MIRROR_ITEMS,
+});
+
+export const { encode: encodePart, decode: decodePart } = PART;
 
 /**
  * Encodes the result of an `active` query, which has read the outgoing writes that follow the
@@ -68,26 +68,4 @@ export function encodeActiveParts(
     return { ...sender, next: after, stamps: [], items: [{ kind: 'chunk', namespace, bytes }] };
   });
   return [...chunkParts, { ...sender, next: result.next, stamps, items }].map(encodePart);
-}
-
-export function encodePart(part: Part): Uint8Array {
-  const writer = new ByteWriter().u64(part.epoch).u64(part.peerEpoch).u8(Number(part.isSeed));
-  writeActivePosition(writer.u64(part.acknowledged), part.next).u16(part.stamps.length);
-  for (const stamp of part.stamps) writer.u64(stamp);
-  for (const item of part.items) writeMirrorItem(writer, item);
-  return writer.finish();
-}
-
-/** Throws `DecodeError`. */
-export function decodePart(bytes: Uint8Array): Part {
-  const reader = new ByteReader(bytes);
-  return {
-    epoch: reader.u64(),
-    peerEpoch: reader.u64(),
-    isSeed: reader.flag(),
-    acknowledged: reader.u64(),
-    next: readActivePosition(reader),
-    stamps: reader.list(reader.u16(), () => reader.u64()),
-    items: decodeMirrorItems(bytes.subarray(bytes.length - reader.remaining)),
-  };
 }

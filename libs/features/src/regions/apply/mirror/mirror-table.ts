@@ -20,6 +20,7 @@
  */
 import {
   decodeMirrorItems,
+  MIRROR_ITEMS,
   type MirroredChange,
   type MirrorItem,
   MIRRORS_LEVEL,
@@ -29,7 +30,6 @@ import {
   Space,
   System,
   type SystemState,
-  writeMirrorItem,
   writeMirrorState,
 } from '@kvstore/state-machine';
 import { ByteReader, ByteWriter, logTimeMs, revision } from '@kvstore/std';
@@ -98,9 +98,7 @@ export class MirrorTable {
 
   update(changes: Partial<MirrorState>): void {
     this.#state = { ...this.#state, ...changes };
-    const writer = new ByteWriter(256);
-    writeMirrorState(writer, this.#state);
-    this.#store.put(MIRROR_KEY, writer.finish());
+    this.#store.put(MIRROR_KEY, writeMirrorState(new ByteWriter(), this.#state).finish());
   }
 
   /**
@@ -125,7 +123,7 @@ export class MirrorTable {
   }
 
   replaceStaged(part: number, changes: readonly MirroredChange[]): void {
-    this.#store.put(mirrorPartKey(part), encodeItems(changes));
+    this.#store.put(mirrorPartKey(part), MIRROR_ITEMS.encode(changes));
   }
 
   clearStaged(): void {
@@ -139,7 +137,9 @@ export class MirrorTable {
   }
 
   setBacklog({ pending, items }: Backlog): void {
-    const writer = new ByteWriter().bytes32(encodeItems(pending)).bytes32(encodeItems(items));
+    const writer = new ByteWriter()
+      .bytes32(MIRROR_ITEMS.encode(pending))
+      .bytes32(MIRROR_ITEMS.encode(items));
     this.#store.put(BACKLOG_KEY, writer.finish());
     this.#hasBacklog = true;
   }
@@ -153,12 +153,6 @@ export class MirrorTable {
     const pending = decodeMirrorItems(reader.bytes32()) as readonly MirroredChange[];
     return { pending, items: decodeMirrorItems(reader.bytes32()) };
   }
-}
-
-function encodeItems(items: readonly MirrorItem[]): Uint8Array {
-  const writer = new ByteWriter();
-  for (const item of items) writeMirrorItem(writer, item);
-  return writer.finish();
 }
 
 /** The part number fits in one byte, because at most 255 parts are staged (`StagedPartsMax`). */
