@@ -48,6 +48,7 @@ export {
   variant,
   zeroAsNone,
 } from './layout.ts';
+export { EMPTY_TAIL, type Tagged, tagged, type Tail, tail, type TailValue } from './tail.ts';
 export { nextChain } from './chain.ts';
 export { Alarm } from './alarm.ts';
 export type { Clock, Timer, Timers } from './clock.ts';

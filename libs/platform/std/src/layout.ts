@@ -28,9 +28,10 @@ export interface Layout<Value> {
 
 export type ValueOf<Declared extends AnyLayout> = ReturnType<Declared['read']>;
 
-interface AnyLayout {
+export interface AnyLayout {
   readonly read: (reader: ByteReader) => unknown;
   readonly write: (writer: ByteWriter, value: never) => unknown;
+  readonly decode: (bytes: Uint8Array) => unknown;
 }
 
 type Fields = Readonly<Record<string, AnyLayout>>;
