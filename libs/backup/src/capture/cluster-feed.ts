@@ -112,6 +112,7 @@ export class ClusterFeed {
     if (received === undefined || this.#clusterTag === undefined) return;
     const { name } = received.frame.sender;
     if (!this.#acceptClusterTag(received.body.clusterTag) || !isNodeId(name)) return;
+    frames.recordFeatureLevel(received.body.featureLevel);
     this.storages.recordBeacon(name, received.body, clock.monotonicMs());
   }
 

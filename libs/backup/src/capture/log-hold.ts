@@ -4,15 +4,14 @@
  * requests stop, so a restarted backup service can continue where it left off.
  */
 import type { ConsensusPulls } from '@kvstore/replica';
-import { crash, logIndex, type LogIndex, type Timer, type Timers } from '@kvstore/std';
+import type { LogIndex, Timer, Timers } from '@kvstore/std';
 
 const RENEW_MS = 5_000;
-const UNKNOWN_POSITION = logIndex(0);
 
 export class LogHold {
   readonly #pulls: ConsensusPulls;
   readonly #timers: Timers;
-  /** The first entry to retain, or `UNKNOWN_POSITION`. Undefined until a hold is requested. */
+  /** The first entry to retain. Undefined while it is not known. */
   #firstNeeded: LogIndex | undefined;
   #timer: Timer | undefined;
   #isStopped = false;
@@ -23,8 +22,8 @@ export class LogHold {
   }
 
   /** Sets the first entry that the members must retain. */
-  holdFrom(firstNeeded: LogIndex): void {
-    const wasKnown = this.#firstNeeded !== undefined && this.#firstNeeded !== UNKNOWN_POSITION;
+  holdFrom(firstNeeded: LogIndex | undefined): void {
+    const wasKnown = this.#firstNeeded !== undefined;
     this.#firstNeeded = firstNeeded;
     // The first known position is sent at once. Later ones are sent by the timer.
     if (wasKnown || this.#isStopped) return;
@@ -34,7 +33,7 @@ export class LogHold {
 
   /** Holds the log even if the first entry to retain is not known yet. */
   ensureHeld(): void {
-    this.holdFrom(this.#firstNeeded ?? UNKNOWN_POSITION);
+    this.holdFrom(this.#firstNeeded);
   }
 
   stop(): void {
@@ -42,12 +41,8 @@ export class LogHold {
     this.#timer?.cancel();
   }
 
-  /**
-   * A member retains its log from the index that a reader pulls. So a pull of 0 bytes renews the
-   * hold without fetching entries.
-   */
   #renew(): void {
-    if (this.#firstNeeded === undefined) return;
-    for (const node of this.#pulls.nodes) this.#pulls.pull(node, this.#firstNeeded, 0).catch(crash);
+    const hold = { kind: 'log-hold', from: this.#firstNeeded } as const;
+    for (const node of this.#pulls.nodes) this.#pulls.report(node, hold);
   }
 }

@@ -82,7 +82,7 @@ async function start(key = KEY): Promise<void> {
     savedClaimPath: join(folder, 'history.json'),
     location: 'here',
     fetchConfirmedCommitIndex: async () => entries.length,
-    pulls: { nodes: ['node-1'], pull } as unknown as ConsensusPulls,
+    pulls: { nodes: ['node-1'], pull, report: () => undefined } as unknown as ConsensusPulls,
     latestAnnouncement: () =>
       ({ commitIndex: logIndex(entries.length), epoch: 0 }) as CommitAnnouncement,
     maker: { make },

@@ -50,8 +50,8 @@ afterEach(async () => {
 function begin(options: Partial<BackupServiceOptions> = {}): void {
   const pulls = {
     nodes: ['node-1'],
-    pull: (_: string, from: number, maxBytes: number) => {
-      if (maxBytes === 0) held.push(from);
+    report: (_: string, { from = 0 }: { from?: number }) => held.push(from),
+    pull: (_: string, from: number) => {
       const found = from < firstIndex ? [] : entries.slice(from - 1);
       return Promise.resolve({ entries: found, firstIndex });
     },

@@ -109,7 +109,7 @@ class Store {
       jobs: new Jobs(realClock),
       schedule: undefined,
       verify: undefined,
-      pulls: { nodes: ['node-1'], pull } as unknown as ConsensusPulls,
+      pulls: { nodes: ['node-1'], pull, report: () => undefined } as unknown as ConsensusPulls,
       latestAnnouncement: () =>
         ({ commitIndex: this.end.index, chain: this.end.chain, epoch: 0 }) as CommitAnnouncement,
       fetchConfirmedCommitIndex: () => Promise.resolve(this.hasLeader ? this.end.index : undefined),

@@ -7,11 +7,11 @@ import {
   type Beacon,
   ConsensusOperation,
   decodePullReply,
-  encodeBeacon,
   encodePull,
   FrameCodec,
   FrameKind,
   type PullReply,
+  sealBeacon,
   SenderRole,
 } from '@kvstore/contract';
 import { chain, logIndex, type NodeId, nodeId, term } from '@kvstore/std';
@@ -122,11 +122,10 @@ export class Group {
       nextDue: undefined,
       healthy: true,
       wallMs: steadyTime.wallMs(),
+      needs: undefined,
       ...more,
     };
-    const frame = new FrameCodec({ ...identity, sender });
-    const sealed = frame.seal(FrameKind.beacon, term(0), encodeBeacon(beacon));
-    this.bus.publish(subjects.beacon, sealed);
+    this.bus.publish(subjects.beacon, sealBeacon(new FrameCodec({ ...identity, sender }), beacon));
   }
 
   firstIndexes(): number[] {

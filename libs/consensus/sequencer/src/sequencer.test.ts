@@ -4,12 +4,12 @@ import {
   type Beacon,
   clusterTagOf,
   decodeAnnouncement,
-  encodeBeacon,
   encodeAnnouncement,
   FrameCodec,
   FrameKind,
   FrameRefusal,
   type CommitAnnouncement,
+  sealBeacon,
   SenderRole,
 } from '@kvstore/contract';
 import { chain, logIndex, logTimeMs, nodeId, term } from '@kvstore/std';
@@ -59,16 +59,17 @@ describe('the cut point of announcements', () => {
     expect(failures).toEqual([]);
   });
 
-  function tell(beacon: Pick<Beacon, 'durable' | 'healthy'>, clusterTag = CLUSTER_TAG): void {
-    const body = encodeBeacon({
-      ...beacon,
+  function tell(state: Pick<Beacon, 'durable' | 'healthy'>, clusterTag = CLUSTER_TAG): void {
+    const beacon = {
+      ...state,
       clusterTag,
-      applied: beacon.durable,
+      applied: state.durable,
       chain: chain(0),
       nextDue: undefined,
       wallMs: steadyTime.wallMs(),
-    });
-    bus.publish(subjects.beacon, storage.seal(FrameKind.beacon, term(0), body));
+      needs: undefined,
+    };
+    bus.publish(subjects.beacon, sealBeacon(storage, beacon));
   }
 
   /** Returns the first cut point announced for an entry that is committed after all beacons so far. */
@@ -150,7 +151,7 @@ test('while expired data remains, clock entries follow the beacons, 20 ms apart'
     for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
   };
   const tell = (applied: number, due: boolean): void => {
-    const body = encodeBeacon({
+    const beacon = {
       clusterTag: CLUSTER_TAG,
       chain: chain(0),
       healthy: true,
@@ -158,8 +159,9 @@ test('while expired data remains, clock entries follow the beacons, 20 ms apart'
       applied: logIndex(applied),
       durable: logIndex(0),
       nextDue: due ? logTimeMs(1) : undefined,
-    });
-    bus.publish(subjects.beacon, storage.seal(FrameKind.beacon, term(0), body));
+      needs: undefined,
+    };
+    bus.publish(subjects.beacon, sealBeacon(storage, beacon));
   };
   await sequencer.start(CLUSTER);
   while (sequencer.status().role !== 'leader') await pass(100);

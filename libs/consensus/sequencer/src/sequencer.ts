@@ -17,14 +17,11 @@ import {
   type FrameCodec,
   type MemberQuestion,
   type MemberReply,
-  type Pull,
-  type PullReply,
-  type Sender,
-  SenderRole,
+  type Report,
   SpaceLevel,
   type TermReply,
 } from '@kvstore/contract';
-import { crash, type LogIndex, logIndex } from '@kvstore/std';
+import { assertNever, crash, type LogIndex, logIndex } from '@kvstore/std';
 import {
   type Configuration,
   type DroppedMessages,
@@ -69,14 +66,7 @@ import { newCounters, type SequencerCounters } from './sequencer-report.ts';
 import { Storages } from './storages/storages.ts';
 import { REST_MS, Ticker } from './ticker.ts';
 import { QuorumFirst } from './wire/quorum-first.ts';
-import { type ReceivedEnvelope, Wire, type WireListener } from './wire/wire.ts';
-
-/**
- * A pull from this index asks for no entries, and gets no answer. A storage sends such a pull to
- * report that it is serving reads. To the consensus of its own member, it reports its `SpaceLevel`
- * instead, in `maxBytes`.
- */
-const READERS_REPORT_INDEX = 0;
+import { type ReceivedMessage, Wire, type WireListener } from './wire/wire.ts';
 
 /** The core, and what the parts may know of the effects that were executed so far. */
 interface Core {
@@ -590,7 +580,8 @@ export class Sequencer {
         this.#reads.request(answer);
       },
       onTermQuery: (gateway) => this.#answerTermQuery(gateway),
-      onPull: (pull, sender, reply) => this.#onPull(pull, sender, reply),
+      onPull: (pull, reply) => void this.#logServer.servePull(pull, reply).catch(crash),
+      onReport: (sender, report) => this.#onReport(sender, report),
       onBeacon: (node, beacon) => {
         this.#storages.recordBeacon(node, beacon, clock.monotonicMs());
         // The data of a storage that does not serve is damaged or being replaced, so it does not count.
@@ -603,7 +594,7 @@ export class Sequencer {
       // of the new voters.
       onAnnouncement: ({ cutPoint, archiveFrom }) =>
         this.#cutter.recordAnnouncement(cutPoint, archiveFrom),
-      onRaftMessage: (message, envelope) => this.#onRaftMessage(message, envelope),
+      onRaftMessage: (received) => this.#onRaftMessage(received),
       onCommitNotice: (notice, leaderTerm) => {
         this.#publisher.feed.onCommitNotice(notice, leaderTerm);
         this.#advance();
@@ -612,23 +603,24 @@ export class Sequencer {
     };
   }
 
-  #onPull(
-    pull: Pull,
-    { role, name }: Sender,
-    reply: (reply: Omit<PullReply, 'clusterTag'>) => void,
-  ): void {
-    if (role === SenderRole.storage && pull.from === READERS_REPORT_INDEX) {
-      if (name === this.#options.node) this.#space.recordStorageLevel(pull.maxBytes);
-      else this.#publisher.broadcast?.onReadersReported(name);
+  #onReport(sender: string, report: Report): void {
+    const { node, clock } = this.#options;
+    switch (report.kind) {
+      case 'readers':
+        this.#publisher.broadcast?.onReadersReported(sender);
+        return;
+      case 'space':
+        if (sender === node) this.#space.recordStorageLevel(report.level);
+        return;
+      case 'log-hold':
+        this.#cutter.recordBackupPosition(sender, report.from, clock.monotonicMs());
+        return;
+      default:
+        assertNever(report);
     }
-    // With a pull of 0 bytes, a backup service reports its position.
-    if (role === SenderRole.backup && pull.maxBytes === 0) {
-      this.#cutter.recordBackupPosition(name, pull.from, this.#options.clock.monotonicMs());
-    }
-    if (pull.from !== READERS_REPORT_INDEX) this.#logServer.servePull(pull, reply).catch(crash);
   }
 
-  #onRaftMessage(message: Message, { wallMs, restMs, disk, feedsStorage }: ReceivedEnvelope): void {
+  #onRaftMessage({ message, wallMs, restMs, disk, feedsStorage }: ReceivedMessage): void {
     const { clock } = this.#options;
     // Record the sender's wall clock first. If the message is a vote, it may make this node
     // leader, and a new leader stamps its opening entry at once.

@@ -3,18 +3,8 @@
  * is durable, and whether it is serving. Gateways use beacons to choose their home storage. The
  * leader uses them for back-pressure, for clock entries, and to decide how far the log may be
  * compacted.
- *
- * A beacon is `FIXED_FIELDS`, `NEEDS`, `SPACE` if it is set, and a u8 of `Flag`s if one is set.
  */
-import {
-  ByteReader,
-  ByteWriter,
-  Field,
-  type LogIndex,
-  struct,
-  type ValueOf,
-  zeroAsNone,
-} from '@kvstore/std';
+import { Field, struct, tagged, tail, type ValueOf, zeroAsNone } from '@kvstore/std';
 
 /**
  * A storage without a beacon for this time counts as gone. An idle storage sends two beacons in
@@ -22,10 +12,9 @@ import {
  */
 export const STORAGE_SILENT_MS = 6_500;
 
-const SPACE_BYTES = 4 + 8 + 8;
-const Flag = { cannotFlush: 1, pausesRemovals: 2, all: 3 } as const;
+export type Beacon = ValueOf<typeof BEACON> & ReturnType<typeof BEACON_TAIL.decode>;
 
-const FIXED_FIELDS = struct({
+export const BEACON = struct({
   /**
    * Identifies the cluster to which the data belongs. A storage sends no beacon until it knows its
    * cluster.
@@ -41,54 +30,28 @@ const FIXED_FIELDS = struct({
   healthy: Field.flag,
   /** The node's wall clock. Log time follows the clocks of a majority. */
   wallMs: Field.u64,
-});
-const NEEDS = zeroAsNone(Field.logIndex);
-
-export interface Beacon extends ValueOf<typeof FIXED_FIELDS> {
   /**
    * Set while this storage receives a snapshot: the first entry that it will pull afterwards. The
    * consensus logs retain entries from this index on, for a limited time.
    */
-  readonly needs?: LogIndex | undefined;
-  /** Whether it cannot store more entries, as for lack of disk space or file descriptors. */
-  readonly cannotFlush?: boolean | undefined;
-  /** Whether removals in the background would take the room of deletes. Not set below `PAUSED_REMOVALS_LEVEL`. */
-  readonly pausesRemovals?: boolean | undefined;
-  /** Not set below `LEVEL_FLOOR`, where an old process may refuse it. */
-  readonly space?: BeaconSpace | undefined;
-}
+  needs: zeroAsNone(Field.logIndex),
+});
 
 /** What a storage may need of its volume without any further write. */
-export type BeaconSpace = ValueOf<typeof SPACE>;
-const SPACE = struct({
+export type BeaconSpace = ValueOf<typeof BEACON_SPACE>;
+export const BEACON_SPACE = struct({
   volume: Field.u32,
   flushBytes: Field.u64,
   mergeBytes: Field.u64,
 });
 
-export function encodeBeacon(beacon: Beacon): Uint8Array {
-  const writer = FIXED_FIELDS.write(new ByteWriter(), beacon);
-  NEEDS.write(writer, beacon.needs);
-  if (beacon.space !== undefined) SPACE.write(writer, beacon.space);
-  const flags =
-    (beacon.cannotFlush === true ? Flag.cannotFlush : 0) |
-    (beacon.pausesRemovals === true ? Flag.pausesRemovals : 0);
-  if (flags !== 0) writer.u8(flags);
-  return writer.finish();
-}
-
-export function decodeBeacon(body: Uint8Array): Beacon {
-  const reader = new ByteReader(body);
-  const fixed = FIXED_FIELDS.read(reader);
-  const needs = NEEDS.read(reader);
-  const space = reader.remaining < SPACE_BYTES ? undefined : SPACE.read(reader);
-  const flags = reader.remaining === 1 ? (body.at(-1) as number) : 0;
-  if (flags === 0 || flags > Flag.all) reader.end();
-  return {
-    ...fixed,
-    needs,
-    ...((flags & Flag.cannotFlush) !== 0 && { cannotFlush: true }),
-    ...((flags & Flag.pausesRemovals) !== 0 && { pausesRemovals: true }),
-    ...(space && { space }),
-  };
-}
+export const BEACON_TAIL = tail({
+  /** The level of the storage's state. Processes without a state learn the store's level from it. */
+  featureLevel: tagged(1, Field.u16),
+  /** Not set below `LEVEL_FLOOR`, where an old process may refuse it. */
+  space: tagged(2, BEACON_SPACE),
+  /** Whether it cannot store more entries, as for lack of disk space or file descriptors. */
+  cannotFlush: tagged(3, Field.flag),
+  /** Whether removals in the background would take the room of deletes. Not set below `PAUSED_REMOVALS_LEVEL`. */
+  pausesRemovals: tagged(4, Field.flag),
+});

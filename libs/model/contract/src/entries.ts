@@ -12,8 +12,7 @@
  * pull reply reuses that layout.
  *
  * A pull is answered only with entries at or below the answering node's own commit index. If the
- * reply's first index is above `from`, the requested entry was compacted away. A pull from index 0
- * is only a signal, and gets no answer: it tells the leader that the storage is serving reads.
+ * reply's first index is above `from`, the requested entry was compacted away.
  */
 import {
   ByteReader,

@@ -8,6 +8,7 @@ import {
   newLocalTag,
   type SenderRole,
 } from './frame.ts';
+import { MAC_BYTES } from './frame-mac.ts';
 import { payloadBytes } from './payload.ts';
 import { encodePropose, PROPOSE } from './propose.ts';
 import { READ } from './read.ts';
@@ -43,6 +44,17 @@ describe('frames', () => {
     const whole = frames.seal(FrameKind.raft, term(1), joinParts(body));
     expect(Buffer.compare(joinParts(parts), whole)).toBe(0);
     expect(Array.isArray(parts) && parts.includes(body[1])).toBe(isUncopied);
+  });
+
+  test.each([10, 10_000])('have a tail under their MAC, after a body of %i bytes', (bodyBytes) => {
+    const [body, tail] = [new Uint8Array(bodyBytes), Uint8Array.of(9, 0, 1, 7)];
+    const localTag = newLocalTag();
+    const parts = codec('consensus', { localTag }).sealInParts(FrameKind.raft, term(1), body, tail);
+    const bytes = frameSigner(secret, localTag)(joinParts(parts));
+    const receiver = codec('consensus');
+    expect(receiver.open(bytes, FrameKind.raft)).toMatchObject({ body, tail });
+    expect(receiver.open(bytes.with(-MAC_BYTES - 1, 8), FrameKind.raft)).toBeUndefined();
+    expect([...receiver.refusalCounts.keys()]).toEqual([FrameRefusal.mac]);
   });
 
   test('name their own sender, however many senders the receiver has seen', () => {

@@ -3,7 +3,10 @@
  * `u8+x` is `x` preceded by its length as a u8, and `group` names the Raft group.
  *
  *   u8 version · u8 kind · u64 incarnation · u64 term · u8+cluster · u8+group · u8+sender
- *   · u32+body · 16 bytes MAC
+ *   · u32+body · tail · 16 bytes MAC
+ *
+ * A body never changes. A kind of frame grows by tagged fields in its tail (`tail.ts` of `std`),
+ * which a receiver skips if it does not know them (ADR 59).
  *
  * The MAC is HMAC-SHA-256 over all preceding bytes, keyed with the cluster's secret and truncated
  * to 128 bits. During a secret rotation, a second secret is also accepted, but never used to sign.
@@ -27,10 +30,12 @@ import {
   ByteReader,
   ByteWriter,
   DecodeError,
+  EMPTY_TAIL,
   encodeUtf8,
   partsLength,
   partsOf,
   pooledBytes,
+  tail as declareTail,
   type Term,
   term,
 } from '@kvstore/std';
@@ -41,10 +46,13 @@ const VERSION = 1;
 /** Version, kind, incarnation, term and the length of the body. */
 const FIXED_BYTES = 1 + 1 + 8 + 8 + 4;
 const RECENT_SENDERS_MAX = 64;
+const UNKNOWN_LEVEL = 0;
 /** A smaller body is cheaper to copy into its frame than to pass on as a part. */
 const UNCOPIED_BODY_BYTES_MIN = 4 * 1024;
 /** Fills the MAC's place in a frame until `sign` overwrites it. */
 const MAC_PLACEHOLDER = new Uint8Array(MAC_BYTES);
+/** Knows no tag, so decoding only checks that a tail is well formed. */
+const ANY_TAIL = declareTail({});
 
 export const SenderRole = {
   consensus: 'consensus',
@@ -93,6 +101,7 @@ export const FrameKind = {
   termReply: 32,
   earlyRead: 33,
   earlyReadReply: 34,
+  report: 35,
 } as const;
 export type FrameKind = (typeof FrameKind)[keyof typeof FrameKind];
 
@@ -130,6 +139,7 @@ const sendersOf: Readonly<Record<FrameKind, readonly SenderRole[]>> = {
   [FrameKind.termReply]: ['consensus'],
   [FrameKind.earlyRead]: ['gateway'],
   [FrameKind.earlyReadReply]: ['storage'],
+  [FrameKind.report]: ['storage', 'backup'],
 };
 
 /**
@@ -163,6 +173,11 @@ export interface Frame<Body = Uint8Array> {
   readonly term: Term;
   /** Shares memory with the frame's bytes, or with the sender's value. */
   readonly body: Body;
+}
+
+/** A frame that has arrived as bytes. */
+interface OpenedFrame extends Frame {
+  readonly tail: Uint8Array;
 }
 
 /**
@@ -255,6 +270,7 @@ export class FrameCodec {
   readonly #secondSecretCounts = new Map<string, number>();
   /** The latest senders of authentic frames. Their names are recognized by their bytes, and not decoded again. */
   #recentSenders: readonly SenderNames[] = [];
+  #featureLevel = UNKNOWN_LEVEL;
   /** Called after every frame that was refused. */
   onRefused: (() => void) | undefined;
 
@@ -288,25 +304,38 @@ export class FrameCodec {
     return this.#secondSecretCounts;
   }
 
-  seal(kind: FrameKind, atTerm: Term, body: ByteParts): Uint8Array {
+  /**
+   * The highest feature level that the store is known to have reached, or 0. Every process supports
+   * that level, so it decides which frames may be sent.
+   */
+  get featureLevel(): number {
+    return this.#featureLevel;
+  }
+
+  /** `level` must come from a storage of the sender's own cluster. */
+  recordFeatureLevel(level: number | undefined): void {
+    this.#featureLevel = Math.max(this.#featureLevel, level ?? UNKNOWN_LEVEL);
+  }
+
+  seal(kind: FrameKind, atTerm: Term, body: ByteParts, tail = EMPTY_TAIL): Uint8Array {
     const tag = this.#localTagFor(kind);
-    const frame = this.#beginFrame(kind, atTerm, partsLength(body) + MAC_BYTES)
-      .parts32(body)
-      .raw(tag ?? MAC_PLACEHOLDER)
-      .finish();
+    const writer = this.#beginFrame(kind, atTerm, partsLength(body) + tail.length + MAC_BYTES);
+    writer.parts32(body);
+    if (tail.length > 0) writer.raw(tail);
+    const frame = writer.raw(tag ?? MAC_PLACEHOLDER).finish();
     if (tag === undefined) this.#mac.sign(frame);
     return frame;
   }
 
   /**
-   * Like `seal`, but a large body that needs no MAC is not copied. It must never change afterwards.
-   * The last part is then the local tag.
+   * Like `seal`, but a large body that needs no MAC and has no tail is not copied. It must never
+   * change afterwards. The last part is then the local tag.
    */
-  sealInParts(kind: FrameKind, atTerm: Term, body: ByteParts): ByteParts {
+  sealInParts(kind: FrameKind, atTerm: Term, body: ByteParts, tail = EMPTY_TAIL): ByteParts {
     const tag = this.#localTagFor(kind);
     const bodyBytes = partsLength(body);
-    if (tag === undefined || bodyBytes < UNCOPIED_BODY_BYTES_MIN)
-      return this.seal(kind, atTerm, body);
+    if (tag === undefined || bodyBytes < UNCOPIED_BODY_BYTES_MIN || tail.length > 0)
+      return this.seal(kind, atTerm, body, tail);
     return [this.#beginFrame(kind, atTerm, 0).u32(bodyBytes).finish(), ...partsOf(body), tag];
   }
 
@@ -327,7 +356,7 @@ export class FrameCodec {
   }
 
   /** The frame, or undefined when it is refused. `kinds` lists the accepted frame kinds. */
-  open(payload: Payload, ...kinds: readonly FrameKind[]): Frame | undefined {
+  open(payload: Payload, ...kinds: readonly FrameKind[]): OpenedFrame | undefined {
     const result = this.#parseAndVerify(payloadBytes(payload), kinds);
     if (typeof result !== 'string') return result;
     this.#recordRefusal(result);
@@ -341,12 +370,12 @@ export class FrameCodec {
   receive<Body>(
     payload: Payload,
     kind: FrameKind,
-    decode: (body: Uint8Array) => Body,
-  ): { readonly frame: Frame; readonly body: Body } | undefined {
+    decode: (body: Uint8Array, tail: Uint8Array) => Body,
+  ): { readonly frame: OpenedFrame; readonly body: Body } | undefined {
     const frame = this.open(payload, kind);
     if (frame === undefined) return undefined;
     try {
-      return { frame, body: decode(frame.body) };
+      return { frame, body: decode(frame.body, frame.tail) };
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       this.#recordRefusal(FrameRefusal.malformed);
@@ -387,7 +416,7 @@ export class FrameCodec {
     this.onRefused?.();
   }
 
-  #parseAndVerify(bytes: Uint8Array, kinds: readonly FrameKind[]): Frame | FrameRefusal {
+  #parseAndVerify(bytes: Uint8Array, kinds: readonly FrameKind[]): OpenedFrame | FrameRefusal {
     const reader = new ByteReader(bytes);
     try {
       if (reader.u8() !== VERSION) return FrameRefusal.version;
@@ -399,7 +428,10 @@ export class FrameCodec {
       const claimedSender = recentSender ?? this.#readNames(reader);
       if (claimedSender === undefined) return FrameRefusal.cluster;
       const body = reader.bytes32();
-      if (reader.remaining !== MAC_BYTES) return FrameRefusal.malformed;
+      const tailBytes = reader.remaining - MAC_BYTES;
+      if (tailBytes < 0) return FrameRefusal.malformed;
+      const tail = tailBytes === 0 ? EMPTY_TAIL : reader.raw(tailBytes);
+      ANY_TAIL.decode(tail);
       const authenticatedBy = this.#authenticate(bytes);
       const isArchived = kind === FrameKind.archive || kind === FrameKind.encryptedArchive;
       if (authenticatedBy === undefined) {
@@ -413,7 +445,7 @@ export class FrameCodec {
         const sender = `${role}/${name}`;
         this.#secondSecretCounts.set(sender, (this.#secondSecretCounts.get(sender) ?? 0) + 1);
       }
-      return { kind, sender: { role, name, incarnation }, term: atTerm, body };
+      return { kind, sender: { role, name, incarnation }, term: atTerm, body, tail };
     } catch (error) {
       if (error instanceof DecodeError) return FrameRefusal.malformed;
       throw error;

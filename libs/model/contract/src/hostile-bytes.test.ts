@@ -30,7 +30,7 @@ import {
   encodeEntryBody,
   isProposableBatch,
 } from './batch.ts';
-import { decodeBeacon, encodeBeacon } from './beacon.ts';
+import { BEACON, BEACON_TAIL } from './beacon.ts';
 import {
   decodeCompareReply,
   decodeCompareRequest,
@@ -48,6 +48,9 @@ import {
   encodePull,
   encodePullReply,
 } from './entries.ts';
+import { decodeFollowerState, encodeFollowerState } from './follower-state.ts';
+import { decodeBeacon } from './legacy-frames.ts';
+import { decodeReport, encodeReport } from './report.ts';
 import { FrameCodec, FrameKind } from './frame.ts';
 import { decodeHello, type Hello } from './hello.ts';
 import { Limits } from './limits.ts';
@@ -268,8 +271,44 @@ messages(
       needs: undefined,
     },
   ],
-  encodeBeacon,
-  decodeBeacon,
+  BEACON.encode,
+  (body) => decodeBeacon(body, new Uint8Array(0)),
+  { isLenient: true },
+);
+/** A tail may end after any field, and its unknown tags are dropped. */
+const TAIL = { isOpenEnded: true, isLenient: true };
+messages(
+  'beacon tail',
+  [
+    {
+      featureLevel: 36,
+      space: { volume: 1, flushBytes: 2, mergeBytes: 3 },
+      cannotFlush: false,
+      pausesRemovals: true,
+    },
+  ],
+  BEACON_TAIL.encode,
+  BEACON_TAIL.decode,
+  TAIL,
+);
+messages(
+  'follower state',
+  [{ disk: 'space-low' }, { feedsStorage: true }],
+  encodeFollowerState,
+  decodeFollowerState,
+  TAIL,
+);
+messages(
+  'report',
+  [
+    { kind: 'readers' },
+    { kind: 'space', level: 2 },
+    { kind: 'log-hold', from: logIndex(4) },
+    { kind: 'log-hold', from: undefined },
+  ],
+  encodeReport,
+  decodeReport,
+  { isLenient: true },
 );
 messages(
   'outcomes',

@@ -46,7 +46,19 @@ export {
   isRegistrationBatch,
 } from './batch.ts';
 export type { BatchHeader, EntryBody, EntryHeader } from './batch.ts';
-export { decodeBeacon, encodeBeacon, type BeaconSpace, STORAGE_SILENT_MS } from './beacon.ts';
+export { type BeaconSpace, STORAGE_SILENT_MS } from './beacon.ts';
+export { decodeFollowerState, encodeFollowerState } from './follower-state.ts';
+export type { DiskState, FollowerState } from './follower-state.ts';
+export {
+  decodeBeacon,
+  followerStateInLegacyRestMs,
+  legacyRestMs,
+  reportInLegacyPull,
+  sealBeacon,
+  sealReport,
+  sendsLegacyForms,
+} from './legacy-frames.ts';
+export { decodeReport, type Report } from './report.ts';
 export type { Beacon } from './beacon.ts';
 export { BusError } from './bus.ts';
 export type {

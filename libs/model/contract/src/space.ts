@@ -13,6 +13,11 @@ export const SpaceLevel = {
 } as const;
 export type SpaceLevel = (typeof SpaceLevel)[keyof typeof SpaceLevel];
 
+/** An unknown level counts as the highest. */
+export function spaceLevelOf(reported: number): SpaceLevel {
+  return Math.min(reported, SpaceLevel.critical) as SpaceLevel;
+}
+
 /** What a write does to the disk. The gateway declares it, because the leader decodes no command. */
 export const WriteClass = {
   growing: 0,

@@ -49,6 +49,7 @@
  *   35. A transaction compares a value as a number, and reads at most 32 MiB to compare values.
  *       It brings the scan of its ranges, and may pack its values into one upload. A storage
  *       answers queries for the outline of a key. Every removal in the background can be paused.
+ *       Frames have tails, and reports are frames of their own.
  *   36. The outcome of a heavy batch names its costliest command.
  */
 export const FEATURE_LEVEL = 36;
@@ -92,6 +93,7 @@ export const RANGE_SCANS_LEVEL = 35;
 export const PACKED_UPLOADS_LEVEL = 35;
 export const OUTLINES_LEVEL = 35;
 export const PAUSED_REMOVALS_LEVEL = 35;
+export const FRAME_TAILS_LEVEL = 35;
 export const HEAVY_WRITES_LEVEL = 36;
 
 /** The level of the first release, which cannot open data of a higher level. */

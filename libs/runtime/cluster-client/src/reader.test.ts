@@ -7,7 +7,6 @@ import {
   AnswerKind,
   decodeRead,
   decodeReadIndexRequest,
-  encodeBeacon,
   encodeAnnouncement,
   encodeReadIndexReply,
   encodeReadReply,
@@ -17,6 +16,7 @@ import {
   Limits,
   payloadBytes,
   ReadStatus,
+  sealBeacon,
   Subjects,
 } from '@kvstore/contract';
 import { DEFINITION_KINDS } from '@kvstore/features/apply';
@@ -124,7 +124,7 @@ class ScriptedCluster {
     const sealed = frames('consensus', leader).seal(FrameKind.announcement, term(1), announcement);
     this.bus.publish(this.#subjects.announcement, sealed);
     for (const node of nodes) {
-      const beacon = encodeBeacon({
+      const beacon = {
         clusterTag: 1,
         applied: logIndex(1),
         durable: logIndex(0),
@@ -132,9 +132,9 @@ class ScriptedCluster {
         nextDue: undefined,
         healthy: this.areStoragesHealthy,
         wallMs: Date.now(),
-      });
-      const frame = frames('storage', node).seal(FrameKind.beacon, term(0), beacon);
-      this.bus.publish(this.#subjects.beacon, frame);
+        needs: undefined,
+      };
+      this.bus.publish(this.#subjects.beacon, sealBeacon(frames('storage', node), beacon));
     }
   }
 }

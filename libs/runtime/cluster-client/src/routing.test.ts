@@ -3,11 +3,11 @@ import { MemoryBus } from '@kvstore/bus';
 import {
   CLUSTER_FORGOTTEN_MS,
   ConsensusOperation,
-  encodeBeacon,
   encodeAnnouncement,
   FrameCodec,
   FrameKind,
   STORAGE_SILENT_MS,
+  sealBeacon,
   Subjects,
 } from '@kvstore/contract';
 import { chain, logIndex, type NodeId, nodeId, term } from '@kvstore/std';
@@ -83,7 +83,7 @@ class Scene {
     clusterTag = 1,
   ): Promise<void> {
     for (const [node, index] of Object.entries(applied)) {
-      const body = encodeBeacon({
+      const beacon = {
         clusterTag,
         applied: logIndex(index),
         durable: logIndex(0),
@@ -91,11 +91,9 @@ class Scene {
         nextDue: undefined,
         healthy,
         wallMs: 0,
-      });
-      this.bus.publish(
-        subjects.beacon,
-        codec('storage', node).seal(FrameKind.beacon, term(0), body),
-      );
+        needs: undefined,
+      };
+      this.bus.publish(subjects.beacon, sealBeacon(codec('storage', node), beacon));
     }
     await delivered();
   }

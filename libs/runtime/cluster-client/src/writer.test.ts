@@ -3,7 +3,6 @@ import { MemoryBus } from '@kvstore/bus';
 import {
   decodeBatch,
   decodePropose,
-  encodeBeacon,
   encodeAnnouncement,
   encodeOutcomesFrame,
   encodeProposeReply,
@@ -13,6 +12,7 @@ import {
   Limits,
   OutcomeStatus,
   type ProposeReply,
+  sealBeacon,
   Subjects,
 } from '@kvstore/contract';
 import { DEFINITION_KINDS } from '@kvstore/features/apply';
@@ -162,7 +162,7 @@ class ScriptedNode {
     });
     const sealed = this.#consensus.seal(FrameKind.announcement, term(this.term), announcement);
     this.bus.publish(this.#subjects.announcement, sealed);
-    const beacon = encodeBeacon({
+    const beacon = {
       clusterTag: this.clusterTag,
       applied: logIndex(1),
       durable: logIndex(0),
@@ -170,9 +170,10 @@ class ScriptedNode {
       nextDue: undefined,
       healthy: true,
       wallMs: Date.now(),
-    });
+      needs: undefined,
+    };
     for (const storage of this.#storages) {
-      this.bus.publish(this.#subjects.beacon, storage.seal(FrameKind.beacon, term(0), beacon));
+      this.bus.publish(this.#subjects.beacon, sealBeacon(storage, beacon));
     }
   }
 }

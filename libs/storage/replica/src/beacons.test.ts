@@ -30,6 +30,7 @@ class Scene {
       durable: logIndex(0),
       chain: chain(0),
       healthy: true,
+      needs: undefined,
     }),
     nextDue: () => undefined,
     onError: (error) => {

@@ -11,12 +11,11 @@
 import {
   type Beacon,
   type Bus,
-  encodeBeacon,
   type FrameCodec,
-  FrameKind,
+  sealBeacon,
   type Subjects,
 } from '@kvstore/contract';
-import { Alarm, type Clock, type LogTimeMs, term, type Timers } from '@kvstore/std';
+import { Alarm, type Clock, type LogTimeMs, type Timers } from '@kvstore/std';
 
 export interface BeaconsOptions {
   readonly bus: Bus;
@@ -123,7 +122,8 @@ export class Beacons {
     this.#sentAtMs = clock.monotonicMs();
     this.#lastSummary = this.#summary();
     this.#isExpiryBehind = false;
-    bus.publish(subjects.beacon, frames.seal(FrameKind.beacon, term(0), encodeBeacon(beacon)));
+    frames.recordFeatureLevel(beacon.featureLevel);
+    bus.publish(subjects.beacon, sealBeacon(frames, beacon));
   }
 
   /**

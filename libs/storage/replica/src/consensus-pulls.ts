@@ -1,6 +1,6 @@
 /**
- * Pulls committed entries from the consensus process of any member, one request at a time. An empty
- * pull has another purpose: it tells the leader that this storage has readers.
+ * Pulls committed entries from the consensus process of any member, one request at a time. Also
+ * sends reports, which share the subject of pulls.
  */
 import {
   type Bus,
@@ -12,10 +12,11 @@ import {
   FrameKind,
   FrameRefusal,
   type PullReply,
+  type Report,
+  sealReport,
   type Subjects,
-  type SpaceLevel,
 } from '@kvstore/contract';
-import { logIndex, type LogIndex, type NodeId, term } from '@kvstore/std';
+import { type LogIndex, type NodeId, term } from '@kvstore/std';
 
 export interface ConsensusPullsOptions {
   /**
@@ -63,25 +64,9 @@ export class ConsensusPulls {
     this.#nodes = [...own, ...members.filter((node) => !own.includes(node))];
   }
 
-  /**
-   * Tells the leader that this storage has readers, such as watches, so that the leader sends it
-   * each committed entry promptly (see `Readers`). The notice is encoded as an empty pull: index 0,
-   * and 0 bytes.
-   */
-  reportReaders(leader: NodeId): void {
-    this.#report(leader, 0);
-  }
-
-  /** Sent to the storage's own member, the same pull carries the level of its disk. */
-  reportSpace(ownNode: NodeId, level: SpaceLevel): void {
-    this.#report(ownNode, level);
-  }
-
-  #report(node: NodeId, maxBytes: number): void {
+  report(node: NodeId, report: Report): void {
     const { bus, frames, subjects } = this.#options;
-    const body = encodePull({ from: logIndex(0), maxBytes });
-    const subject = subjects.consensus(node, ConsensusOperation.pull);
-    bus.publish(subject, frames.seal(FrameKind.pull, term(0), body));
+    bus.publish(subjects.consensus(node, ConsensusOperation.pull), sealReport(frames, report));
   }
 
   /**

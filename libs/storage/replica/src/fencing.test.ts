@@ -3,12 +3,12 @@ import { MemoryBus } from '@kvstore/bus';
 import {
   decodeBeacon,
   decodeReadReply,
-  encodeBeacon,
   encodePullReply,
   encodeRead,
   FrameCodec,
   FrameKind,
   ReadStatus,
+  sealBeacon,
   Subjects,
 } from '@kvstore/contract';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
@@ -92,7 +92,7 @@ function serveLog(firstIndex: number): void {
 
 function beaconOf(node: NodeId, applied: number): void {
   const { index, chain } = positionAt(applied);
-  const body = encodeBeacon({
+  const beacon = {
     clusterTag: 1,
     applied: index,
     durable: index,
@@ -100,9 +100,10 @@ function beaconOf(node: NodeId, applied: number): void {
     nextDue: undefined,
     healthy: true,
     wallMs: 0,
-  });
+    needs: undefined,
+  };
   const sender = { role: 'storage', name: node, incarnation: 1 } as const;
-  const frame = new FrameCodec({ ...identity, sender }).seal(FrameKind.beacon, term(0), body);
+  const frame = sealBeacon(new FrameCodec({ ...identity, sender }), beacon);
   bus.publish(new Subjects('test', 'g0').beacon, frame);
 }
 

@@ -17,6 +17,7 @@ async function transfersFromFirst(outcome: ReceiveOutcome, bytes: number): Promi
     nextDue: undefined,
     healthy: true,
     wallMs: 0,
+    needs: undefined,
   };
   for (const node of [FIRST, SECOND]) peers.recordBeacon(node, beacon, 0);
   let transfers = 0;

@@ -142,7 +142,7 @@ export class Replica {
     this.#waiters = new Waiters(clock, timers);
     this.#consensusPulls = new ConsensusPulls({ ...environment, nodes: options.consensusNodes });
     this.#readers = new Readers(clock, (leader) => {
-      if (leader !== node) this.#consensusPulls.reportReaders(leader);
+      if (leader !== node) this.#consensusPulls.report(leader, { kind: 'readers' });
     });
     this.#recovery = this.#createRecovery(environment);
     this.#readiness = new Readiness(this.#cluster, this.#state, this.#recovery.fence);
@@ -179,7 +179,7 @@ export class Replica {
 
   /** Tells the consensus of this member how short of space the storage's disk is. */
   reportSpace(level: SpaceLevel): void {
-    this.#consensusPulls.reportSpace(this.#options.node, level);
+    this.#consensusPulls.report(this.#options.node, { kind: 'space', level });
   }
 
   /** What the other storages may need of their volumes. */
@@ -400,6 +400,7 @@ export class Replica {
     const node = received?.frame.sender.name;
     if (received === undefined || node === undefined || !isNodeId(node)) return;
     if (!this.#cluster.acceptsFrame(received.body.clusterTag)) return;
+    this.frames.recordFeatureLevel(received.body.featureLevel);
     this.#recovery.recordBeacon(node, received.body);
     // Another storage that is unhealthy is looking for a snapshot source, so answer it with a
     // beacon. This storage also receives its own beacons, and does not answer those.
@@ -532,6 +533,7 @@ export class Replica {
               // Requests use the data lane, which may be down while beacons still go out.
               healthy: this.#readiness.isServing && lanes.data.status === 'connected',
               needs: this.#recovery.neededIndex,
+              featureLevel: this.#state.machine.featureLevel,
               space:
                 this.#state.machine.featureLevel >= LEVEL_FLOOR ? this.space?.beacon : undefined,
               pausesRemovals:

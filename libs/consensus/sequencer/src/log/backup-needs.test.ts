@@ -41,12 +41,12 @@ test('after a restart everything is needed, for an hour or until a service repor
 
 test('a service that does not know its position needs the last known one, or everything', () => {
   const needs = new BackupNeeds();
-  needs.recordReport('a', logIndex(0), 0);
+  needs.recordReport('a', undefined, 0);
   expect(needs.lowestNeededIndex(0)).toBe('everything');
-  needs.recordReport('a', logIndex(0), HOUR);
+  needs.recordReport('a', undefined, HOUR);
   expect(needs.lowestNeededIndex(2 * HOUR)).toBe('everything');
   needs.recordReport('a', logIndex(5), 2 * HOUR);
-  needs.recordReport('a', logIndex(0), 3 * HOUR);
+  needs.recordReport('a', undefined, 3 * HOUR);
   expect(needs.lowestNeededIndex(4 * HOUR)).toBe(5);
   expect(needs.lowestNeededIndex(4 * HOUR + 1)).toBeUndefined();
 });

@@ -62,12 +62,12 @@ export class BackupNeeds {
   }
 
   /**
-   * Records a service's report. `needs` is the first entry that it needs, or 0 if it cannot read
-   * its position from the backup destination. For 0, its last known position is used.
+   * Records a service's report. `needs` is the first entry that it needs, or undefined if it
+   * cannot read its position from the backup destination. Its last known position is then used.
    */
-  recordReport(service: string, needs: LogIndex, nowMs: number): void {
+  recordReport(service: string, needs: LogIndex | undefined, nowMs: number): void {
     this.#mayHaveService = true;
-    const neededIndex = needs > 0 ? needs : this.#reports.get(service)?.needs;
+    const neededIndex = needs ?? this.#reports.get(service)?.needs;
     if (neededIndex === undefined) {
       this.holdEverything(nowMs);
       return;

@@ -7,10 +7,10 @@
  * The disk counts as full for another `yieldTicks` after space is freed. Otherwise leadership would
  * flap between nearly full disks, where each log compaction frees a little space.
  */
-import { SpaceLevel } from '@kvstore/contract';
+import { type DiskState, SpaceLevel } from '@kvstore/contract';
 import type { RaftNode } from '@kvstore/raft';
 import type { NodeId } from '@kvstore/std';
-import type { DiskState, MemberDisks } from '../members/member-disks.ts';
+import type { MemberDisks } from '../members/member-disks.ts';
 import type { MemberSpace } from './member-space.ts';
 import type { SequencerConfig, SequencerOptions } from '../sequencer-options.ts';
 

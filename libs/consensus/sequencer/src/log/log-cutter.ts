@@ -114,8 +114,8 @@ export class LogCutter {
     this.#archiveFrom = from;
   }
 
-  /** Records that a backup service has backed up all entries before `from`. */
-  recordBackupPosition(service: string, from: LogIndex, nowMs: number): void {
+  /** Records that a backup service has backed up all entries before `from`, if it knows that index. */
+  recordBackupPosition(service: string, from: LogIndex | undefined, nowMs: number): void {
     this.#backups.recordReport(service, from, nowMs);
     this.#saveBackupHold(nowMs);
   }

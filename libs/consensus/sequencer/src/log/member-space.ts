@@ -26,9 +26,8 @@ export class MemberSpace {
     return this.#options.space?.sizeBytes ?? Infinity;
   }
 
-  /** A storage repeats its report while it is short of space. An unknown level counts as the highest. */
-  recordStorageLevel(reported: number): void {
-    const level = Math.min(reported, SpaceLevel.critical) as SpaceLevel;
+  /** A storage repeats its report while it is short of space. */
+  recordStorageLevel(level: SpaceLevel): void {
     this.#storage = { level, atMs: this.#options.clock.monotonicMs() };
   }
 }

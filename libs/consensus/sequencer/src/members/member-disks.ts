@@ -1,11 +1,8 @@
 /** Tracks the disk state of each member. Other members report theirs in heartbeat responses. */
-import { type DiskFault, isDirectoryFault, SpaceLevel } from '@kvstore/contract';
+import { type DiskFault, type DiskState, isDirectoryFault, SpaceLevel } from '@kvstore/contract';
 import type { RaftNode } from '@kvstore/raft';
 import type { NodeId } from '@kvstore/std';
 import type { Members } from './members.ts';
-
-/** `disk-full` means that the log cannot grow, or that the member was short of space a moment ago. */
-export type DiskState = 'ok' | 'disk-full' | 'space-low' | 'space-critical' | DiskFault;
 
 export class MemberDisks {
   readonly #raft: RaftNode;

@@ -7,9 +7,9 @@ import {
   type Bus,
   ConsensusOperation,
   decodeLive,
-  encodePull,
   FrameCodec,
   FrameKind,
+  sealReport,
   SenderRole,
 } from '@kvstore/contract';
 import { logIndex, type NodeId, nodeId, term } from '@kvstore/std';
@@ -105,8 +105,7 @@ test.each<[string, () => unknown]>([
   [
     'a storage reports readers',
     () => {
-      const report = encodePull({ from: logIndex(0), maxBytes: 0 });
-      const frame = codec(SenderRole.storage, 'node-3').seal(FrameKind.pull, term(0), report);
+      const frame = sealReport(codec(SenderRole.storage, 'node-3'), { kind: 'readers' });
       bus.publish(leaderSubject(ConsensusOperation.pull), frame);
     },
   ],

@@ -1,4 +1,4 @@
-import { type Beacon, decodeBeacon, encodeBeacon, STORAGE_SILENT_MS } from '@kvstore/contract';
+import { type Beacon, STORAGE_SILENT_MS } from '@kvstore/contract';
 import { configurationOf } from '@kvstore/raft';
 import { chain, logIndex, logTimeMs, nodeId } from '@kvstore/std';
 import { Members } from '../members/members.ts';
@@ -14,6 +14,7 @@ const beacon = (applied: number, nextDue?: number, over: Partial<Beacon> = {}): 
   nextDue: nextDue === undefined ? undefined : logTimeMs(nextDue),
   healthy: true,
   wallMs: 0,
+  needs: undefined,
   ...over,
 });
 
@@ -45,7 +46,7 @@ describe('the state that storages report', () => {
 
   test('removals pause only if no majority has room for them', () => {
     const storages = new Storages(members);
-    const short = decodeBeacon(encodeBeacon(beacon(1, undefined, { pausesRemovals: true })));
+    const short = beacon(1, undefined, { pausesRemovals: true });
     for (const node of nodes) storages.recordBeacon(node, beacon(1), 0);
     storages.recordBeacon(nodes[0]!, short, 0);
     expect(storages.pauseRemovals(0)).toBe(false);

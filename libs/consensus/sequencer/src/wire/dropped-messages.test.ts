@@ -5,9 +5,9 @@
 import { MemoryBus } from '@kvstore/bus';
 import {
   ConsensusOperation,
-  encodeBeacon,
   FrameCodec,
   FrameKind,
+  sealBeacon,
   SenderRole,
 } from '@kvstore/contract';
 import type { Message } from '@kvstore/raft';
@@ -77,7 +77,7 @@ async function send(incarnation: number, told: Told): Promise<void> {
 function beacon(): void {
   const sender = { role: SenderRole.storage, name: self, incarnation: 1 };
   const { commitIndex } = sequencer.status();
-  const body = encodeBeacon({
+  const state = {
     clusterTag: CLUSTER_TAG,
     applied: logIndex(commitIndex),
     durable: logIndex(commitIndex),
@@ -85,9 +85,10 @@ function beacon(): void {
     nextDue: undefined,
     healthy: true,
     wallMs: steadyTime.wallMs(),
-  });
+    needs: undefined,
+  };
   const frames = new FrameCodec({ ...identity, sender });
-  bus.publish(subjects.beacon, frames.seal(FrameKind.beacon, term(0), body));
+  bus.publish(subjects.beacon, sealBeacon(frames, state));
 }
 
 const counts = () => ({

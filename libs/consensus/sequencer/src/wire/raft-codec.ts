@@ -1,9 +1,7 @@
 /**
  * Raft messages on the wire. A message has, in this order: u64 cluster tag, u64 wall clock, u8
  * format, u16 `restMs`, u8 kind, sender, receiver, u64 term, and the fields of its kind. Sender and
- * receiver are each prefixed with a u8 length. Log entries use the common entry encoding. `restMs`
- * announces how long an idle leader will be silent. In a response, that field holds a status code
- * instead.
+ * receiver are each prefixed with a u8 length. Log entries use the common entry encoding.
  *
  * The tag distinguishes clusters that have the same name and secret but were founded separately.
  * The wall clock is the sender's. A new leader has received votes from a majority, so it knows
@@ -60,11 +58,7 @@ export interface Envelope {
   readonly clusterTag: number;
   /** Wall clock of the sender when it sent this. */
   readonly wallMs: number;
-  /**
-   * In a heartbeat: how long the leader will be silent unless work arrives, or 0 if it is not
-   * resting. Responses reuse the field for a code that describes the follower, such as "disk full"
-   * (see `wire.ts`).
-   */
+  /** In a heartbeat: how long the leader will be silent unless work arrives, or 0 if it is not resting. */
   readonly restMs: number;
 }
 

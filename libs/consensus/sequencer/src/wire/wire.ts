@@ -4,7 +4,7 @@
  * The frames are:
  *   - Requests, which get a reply: proposals, term queries, read-index requests, and pulls.
  *   - Raft messages.
- *   - Commit announcements and beacons (status messages of storages).
+ *   - Commit announcements, beacons (status messages of storages), and reports.
  *   - Committed entries for storages. A follower that feeds its storage from its own log gets a
  *     commit notice instead, which names the indexes.
  *
@@ -26,17 +26,24 @@ import {
   decodeBeacon,
   decodeCommitNotice,
   decodeAnnouncement,
+  decodeFollowerState,
   decodePull,
   decodeReadIndexRequest,
+  decodeReport,
+  type DiskState,
   encodeCommitNotice,
   encodeAnnouncement,
+  encodeFollowerState,
   encodePullReply,
   encodeReadIndexReply,
+  type FollowerState,
+  followerStateInLegacyRestMs,
   FormerStarts,
   FrameCodec,
   FrameKind,
   FrameRefusal,
   type Lanes,
+  legacyRestMs,
   type Live,
   LIVE,
   type CommitAnnouncement,
@@ -48,18 +55,19 @@ import {
   type Pull,
   type PullReply,
   type ReadIndexReply,
+  type Report,
+  reportInLegacyPull,
   requestHello,
-  type Sender,
   SenderRole,
+  sendsLegacyForms,
   Subjects,
   TERM_QUERY,
   TERM_REPLY,
   type TermReply,
 } from '@kvstore/contract';
 import type { Message } from '@kvstore/raft';
-import { type ByteParts, isNodeId, type NodeId, type Term } from '@kvstore/std';
-import type { DiskState } from '../members/member-disks.ts';
-import { decodeMessage, type Envelope, messageParts } from './raft-codec.ts';
+import { type ByteParts, EMPTY_TAIL, isNodeId, type NodeId, type Term } from '@kvstore/std';
+import { decodeMessage, messageParts, type TaggedMessage } from './raft-codec.ts';
 import type { SequencerOptions } from '../sequencer-options.ts';
 
 /** Receives decoded messages. Each `reply` callback is called once, synchronously or later. */
@@ -67,53 +75,29 @@ export interface WireListener {
   onPropose(propose: Propose, reply: (reply: ProposeReply) => void): void;
   onReadIndex(gateway: string, reply: (reply: ReadIndexReply) => void): void;
   onTermQuery(gateway: string): Omit<TermReply, 'clusterTag'>;
-  onPull(pull: Pull, sender: Sender, reply: (reply: Omit<PullReply, 'clusterTag'>) => void): void;
+  onPull(pull: Pull, reply: (reply: Omit<PullReply, 'clusterTag'>) => void): void;
+  /** `sender` is the node of a storage, or the name of a backup service. */
+  onReport(sender: string, report: Report): void;
   /** A beacon of the storage of `node`. */
   onBeacon(node: NodeId, beacon: Beacon): void;
   onAnnouncement(announcement: CommitAnnouncement): void;
-  onRaftMessage(message: Message, envelope: ReceivedEnvelope): void;
+  onRaftMessage(received: ReceivedMessage): void;
   onCommitNotice(notice: CommitNotice, leaderTerm: Term): void;
   /** Called when a Raft message or announcement from the process `name` belongs to a separately founded cluster. */
   onForeignCluster(name: string): void;
 }
 
-export interface ReceivedEnvelope extends Omit<Envelope, 'clusterTag'> {
-  /** The state of the sender's disk. Undefined except in heartbeat responses. */
+/** A Raft message, with the `FollowerState` of its sender. */
+export interface ReceivedMessage extends TaggedMessage {
+  /** Undefined except in heartbeat responses. */
   readonly disk: DiskState | undefined;
-  /**
-   * Whether the sender passes committed entries from its own log to the storage of its process. The
-   * leader then sends a commit notice, instead of those entries a second time. Undefined except in
-   * append and heartbeat responses.
-   */
+  /** Undefined except in append and heartbeat responses. */
   readonly feedsStorage: boolean | undefined;
 }
 
 const HELLO_TIMEOUT_MS = 500;
-/**
- * The meaning of a Raft message's `restMs` field depends on the kind of message:
- *
- *   heartbeat request    how long the leader will be silent
- *   heartbeat response   one of `DISK_CODES`, or else `FEEDS_STORAGE`, or else 0
- *   append response      `FEEDS_STORAGE` or 0
- *   any other            0
- *
- * Reusing the field keeps the format compatible, because older builds ignore codes that they do not
- * know.
- */
-const DISK_CODES: Readonly<Record<Exclude<DiskState, 'ok'>, number>> = {
-  'disk-full': 1,
-  'disk-stalled': 3,
-  'disk-failing': 4,
-  'directory-missing': 5,
-  'directory-replaced': 6,
-  'space-low': 7,
-  'space-critical': 8,
-};
-const DISK_STATE_BY_CODE = new Map(
-  Object.entries(DISK_CODES).map(([state, code]) => [code, state as DiskState]),
-);
-/** The code for `ReceivedEnvelope.feedsStorage`, which must differ from all `DISK_CODES`. */
-const FEEDS_STORAGE = 2;
+const NO_STATE: FollowerState = {};
+const FEEDS_STORAGE: FollowerState = { feedsStorage: true };
 
 type WireOptions = Pick<
   SequencerOptions,
@@ -171,7 +155,10 @@ export class Wire {
       if (claimedKind(m.payload) === FrameKind.termQuery) this.#onTermQuery(m, listener);
       else this.#onReadIndex(m, listener);
     });
-    this.#listen('data', ownSubject(ConsensusOperation.pull), (m) => this.#onPull(m, listener));
+    this.#listen('data', ownSubject(ConsensusOperation.pull), (m) => {
+      if (claimedKind(m.payload) === FrameKind.report) this.#onReport(m, listener);
+      else this.#onPull(m, listener);
+    });
     this.#listen('data', ownSubject(ConsensusOperation.raft), onRaftSubject);
     this.#listen('control', ownSubject(ConsensusOperation.vote), onRaftSubject);
     this.#listen('control', this.#subjects.beacon, (m) => this.#onBeacon(m, listener));
@@ -194,6 +181,9 @@ export class Wire {
       message.kind === 'append-response' ||
       message.kind === 'base-request';
     const operation = isBulk ? ConsensusOperation.raft : ConsensusOperation.vote;
+    const state = this.#followerStateFor(message, disk);
+    const isLegacy = sendsLegacyForms(this.frames);
+    const otherRestMs = isLegacy ? legacyRestMs(state) : 0;
     this.#publish(
       isBulk ? 'data' : 'control',
       this.#subjects.consensus(message.to, operation),
@@ -202,10 +192,11 @@ export class Wire {
         {
           clusterTag: this.#clusterTag,
           wallMs: this.#options.clock.wallMs(),
-          restMs: this.#encodeRestField(message, restMs, disk),
+          restMs: message.kind === 'heartbeat-request' ? restMs : otherRestMs,
         },
         message,
       ),
+      isLegacy ? EMPTY_TAIL : encodeFollowerState(state),
     );
   }
 
@@ -277,17 +268,28 @@ export class Wire {
     const received = this.frames.receive(message.payload, FrameKind.pull, decodePull);
     if (received === undefined) return;
     const { sender } = received.frame;
-    listener.onPull(received.body, sender, (reply) => {
+    const report = reportInLegacyPull(received.body, sender, this.#options.node);
+    if (report !== undefined) listener.onReport(sender.name, report);
+    // The log begins at index 1.
+    if (received.body.from === 0) return;
+    listener.onPull(received.body, (reply) => {
       const body = encodePullReply({ clusterTag: this.#clusterTag, ...reply });
       message.respond(this.#signedFrame(FrameKind.pullReply, body));
     });
+  }
+
+  #onReport(message: BusMessage, listener: WireListener): void {
+    const received = this.frames.receive(message.payload, FrameKind.report, decodeReport);
+    if (received !== undefined) listener.onReport(received.frame.sender.name, received.body);
   }
 
   #onBeacon(message: BusMessage, listener: WireListener): void {
     const received = this.frames.receive(message.payload, FrameKind.beacon, decodeBeacon);
     const node = received?.frame.sender.name;
     if (received === undefined || node === undefined || !isNodeId(node)) return;
-    if (this.#checkClusterTag(received.body)) listener.onBeacon(node, received.body);
+    if (!this.#checkClusterTag(received.body)) return;
+    this.frames.recordFeatureLevel(received.body.featureLevel);
+    listener.onBeacon(node, received.body);
   }
 
   #onAnnouncement(message: BusMessage, listener: WireListener): void {
@@ -312,40 +314,26 @@ export class Wire {
   }
 
   #onRaft(message: BusMessage, listener: WireListener): void {
-    const received = this.frames.receive(message.payload, FrameKind.raft, decodeMessage);
+    const received = this.frames.receive(message.payload, FrameKind.raft, decodeRaftFrame);
     if (received === undefined) return;
     const { sender } = received.frame;
     if (!this.#checkClusterTag(received.body)) {
       listener.onForeignCluster(sender.name);
       return;
     }
-    const { message: raftMessage, wallMs, restMs: restField } = received.body;
-    if (raftMessage.from !== sender.name) return;
+    if (received.body.message.from !== sender.name) return;
     if (this.#formerStarts.isFromEarlierStart(sender)) {
       this.frames.recordRefusal(FrameRefusal.former);
       return;
     }
-    const isResponse = isFollowerResponse(raftMessage);
-    listener.onRaftMessage(raftMessage, {
-      wallMs,
-      restMs: isResponse ? 0 : restField,
-      disk:
-        raftMessage.kind === 'heartbeat-response'
-          ? (DISK_STATE_BY_CODE.get(restField) ?? 'ok')
-          : undefined,
-      feedsStorage: isResponse ? restField === FEEDS_STORAGE : undefined,
-    });
+    listener.onRaftMessage(received.body);
   }
 
-  /**
-   * Returns the value for the message's `restMs` field: a duration, one of `DISK_CODES`,
-   * `FEEDS_STORAGE`, or 0. A follower with a disk problem never reports `FEEDS_STORAGE`.
-   */
-  #encodeRestField(message: Message, restMs: number, disk: DiskState): number {
-    if (message.kind === 'heartbeat-request') return restMs;
-    if (disk !== 'ok') return message.kind === 'heartbeat-response' ? DISK_CODES[disk] : 0;
+  /** A follower with a disk problem does not offer to feed its storage. */
+  #followerStateFor(message: Message, disk: DiskState): FollowerState {
+    if (disk !== 'ok') return message.kind === 'heartbeat-response' ? { disk } : NO_STATE;
     const hasLocalStorage = this.#options.storageLanes !== undefined;
-    return hasLocalStorage && isFollowerResponse(message) ? FEEDS_STORAGE : 0;
+    return hasLocalStorage && isFollowerResponse(message) ? FEEDS_STORAGE : NO_STATE;
   }
 
   /**
@@ -358,8 +346,14 @@ export class Wire {
     return false;
   }
 
-  #publish(lane: keyof Lanes, subject: string, kind: FrameKind, body: ByteParts): void {
-    const frame = this.frames.sealInParts(kind, this.#currentTerm(), body);
+  #publish(
+    lane: keyof Lanes,
+    subject: string,
+    kind: FrameKind,
+    body: ByteParts,
+    tail = EMPTY_TAIL,
+  ): void {
+    const frame = this.frames.sealInParts(kind, this.#currentTerm(), body, tail);
     const payload = ArrayBuffer.isView(frame) ? frame : { encode: () => frame };
     this.#options.lanes[lane].publish(subject, payload);
   }
@@ -367,6 +361,21 @@ export class Wire {
   #signedFrame(kind: FrameKind, body: Uint8Array): Uint8Array {
     return this.frames.seal(kind, this.#currentTerm(), body);
   }
+}
+
+function decodeRaftFrame(body: Uint8Array, tail: Uint8Array): ReceivedMessage {
+  const { clusterTag, wallMs, restMs, message } = decodeMessage(body);
+  if (!isFollowerResponse(message))
+    return { clusterTag, wallMs, restMs, message, disk: undefined, feedsStorage: undefined };
+  const state = followerStateInLegacyRestMs(restMs) ?? decodeFollowerState(tail);
+  return {
+    clusterTag,
+    wallMs,
+    restMs: 0,
+    message,
+    disk: message.kind === 'heartbeat-response' ? (state.disk ?? 'ok') : undefined,
+    feedsStorage: state.feedsStorage ?? false,
+  };
 }
 
 function isFollowerResponse({ kind }: Message): boolean {
