@@ -27,7 +27,7 @@ const runnerWithout = (name: string) => ({
   it: (each: string, run: (context: object) => unknown) =>
     each === name || each === SHARES_A_STORE || it(each, async () => run({ expect })),
 });
-const store = () => new KeyvKvStore(node.rest);
+const store = () => new KeyvKvStore(node.rest, { timeout: '1m' });
 
 interface Keyv {
   set(key: string, value: unknown, ttl?: number): Promise<boolean>;

@@ -146,6 +146,7 @@ export class Connection {
     const byFetch = fetchWire(tracing.wrapFetch(options.fetch ?? fetch.bind(globalThis)));
     const settings = {
       timeoutMs: millisecondsOf(timeout),
+      isTimeoutChosen: (options.timeout ?? options.unknownOutcomeTimeout) !== undefined,
       unknownOutcomeMs: millisecondsOf(options.unknownOutcomeTimeout ?? 0),
       consistency: options.consistency,
       retry,

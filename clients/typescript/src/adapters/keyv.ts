@@ -13,6 +13,7 @@ import { checkOptions, checkText, invalid, describeValue } from '../model/checks
 import type { Entry } from '../model/entry.ts';
 import { callOptionsOf } from '../model/options.ts';
 import { writeAll } from '../model/partial-writes.ts';
+import { AdapterCalls } from './common/adapter-calls.ts';
 import { ADAPTER_RULES, type AdapterCallOptions, adapterClient } from './common/adapter-client.ts';
 import { cacheKeyOf } from './common/cache-key.ts';
 
@@ -32,6 +33,9 @@ interface KeyvEntry {
   readonly expires?: number;
 }
 
+/** `wrap` of cache-manager reads and then writes. Both together must fail within two seconds. */
+const TIMEOUT_MS = 800;
+
 /**
  * Serves a single keyv namespace, because keyv sets the namespace once instead of passing it with
  * each call.
@@ -41,7 +45,9 @@ export class KeyvKvStore {
   readonly capabilities = { expires: true };
   readonly #kv: KvClient;
   readonly #ownsClient: boolean;
-  readonly #callOptions: AdapterCallOptions;
+  readonly #calls: AdapterCalls;
+  /** For `clear` and `iterator`, which may take long on a store that is well. */
+  readonly #rangeOptions: AdapterCallOptions;
   readonly #errorListeners: ((error: unknown) => void)[] = [];
   /** Keyv 5 offers an iterator only for dialects that it knows, so the adapter claims to be etcd. */
   readonly #opts = { dialect: 'etcd' };
@@ -63,7 +69,8 @@ export class KeyvKvStore {
     const kv = store instanceof KvClient ? store : new KvClient(store);
     this.#kv = adapterClient(kv, options.namespace, 'keyv');
     this.#ownsClient = kv !== store;
-    this.#callOptions = callOptionsOf(options);
+    this.#calls = new AdapterCalls(kv, options, TIMEOUT_MS);
+    this.#rangeOptions = callOptionsOf(options);
   }
 
   get opts(): object {
@@ -97,7 +104,7 @@ export class KeyvKvStore {
 
   async get(key: string): Promise<unknown> {
     try {
-      return (await this.#kv.get(this.#storeKeyOf(key), this.#callOptions))?.value;
+      return (await this.#calls.run((call) => this.#kv.get(this.#storeKeyOf(key), call)))?.value;
     } catch (thrown) {
       // Keyv 5 treats the error as a missing key and swallows it, so notify the listeners.
       if (this.#isKeyv5) for (const listener of this.#errorListeners) listener(thrown);
@@ -107,30 +114,29 @@ export class KeyvKvStore {
 
   async getMany(keys: readonly string[]): Promise<unknown[]> {
     const storeKeys = keys.map((key) => this.#storeKeyOf(key));
-    const entries = await this.#kv.getMany(storeKeys, this.#callOptions);
+    const entries = await this.#calls.run((call) => this.#kv.getMany(storeKeys, call));
     return entries.map((entry) => entry?.value);
   }
 
   async has(key: string): Promise<boolean> {
-    return (
-      (await this.#kv.get(this.#storeKeyOf(key), { ...this.#callOptions, omitLarge: true })) !==
-      undefined
-    );
+    const [exists] = await this.hasMany([key]);
+    return exists === true;
   }
 
   async hasMany(keys: readonly string[]): Promise<boolean[]> {
     const storeKeys = keys.map((key) => this.#storeKeyOf(key));
-    const entries = await this.#kv.getMany(storeKeys, { ...this.#callOptions, omitLarge: true });
+    const entries = await this.#calls.run((call) =>
+      this.#kv.getMany(storeKeys, { ...call, omitLarge: true }),
+    );
     return entries.map((entry) => entry !== undefined);
   }
 
   /** `expiry` is in milliseconds: from now for keyv 5, and since 1970 for keyv 6. */
   async set(key: string, value: unknown, expiry?: number): Promise<boolean> {
-    const ttl = this.#secondsUntil(expiry);
-    if (ttl === undefined) await this.#kv.put(this.#storeKeyOf(key), value, this.#callOptions);
-    else if (ttl > 0)
-      await this.#kv.put(this.#storeKeyOf(key), value, { ...this.#callOptions, ttl });
-    else await this.delete(key);
+    const ttl = this.#secondsUntil(expiry) ?? null;
+    if (ttl !== null && ttl <= 0) await this.delete(key);
+    else
+      await this.#calls.run((call) => this.#kv.put(this.#storeKeyOf(key), value, { ...call, ttl }));
     return true;
   }
 
@@ -140,7 +146,7 @@ export class KeyvKvStore {
   }
 
   delete(key: string): Promise<boolean> {
-    return this.#kv.delete(this.#storeKeyOf(key), this.#callOptions);
+    return this.#calls.run((call) => this.#kv.delete(this.#storeKeyOf(key), call));
   }
 
   async deleteMany(keys: readonly string[]): Promise<boolean | boolean[]> {
@@ -153,13 +159,13 @@ export class KeyvKvStore {
   async clear(): Promise<void> {
     await this.#kv.deleteRange(
       this.#prefix === '' ? { start: '\0' } : this.#prefix,
-      this.#callOptions,
+      this.#rangeOptions,
     );
   }
 
   iterator(): AsyncGenerator<[key: string, value: unknown], void> {
     // The listing is created at once, so that it takes the credentials of this caller.
-    return this.#pairsOf(this.#kv.list(this.#prefix, this.#callOptions), this.#prefix);
+    return this.#pairsOf(this.#kv.list(this.#prefix, this.#rangeOptions), this.#prefix);
   }
 
   async *#pairsOf(

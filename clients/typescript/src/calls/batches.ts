@@ -213,8 +213,8 @@ function isRetryable(result: unknown): result is KvError {
   return result instanceof KvError && result.retryable;
 }
 
-function sharedSettingsOf({ scope, options: { timeout, retry } }: BatchItem): string {
-  return `${scope} ${String(timeout)} ${retry}`;
+function sharedSettingsOf({ scope, options }: BatchItem): string {
+  return `${scope} ${String(options.timeout)} ${String(options.defaultTimeout)} ${options.retry}`;
 }
 
 /** Rejects the aborted items, and returns the rest. */

@@ -108,6 +108,7 @@ export class LargeValues {
           if (newBytes.length === 0) continue;
           receivedBytes += newBytes.length;
           triesWithoutProgress = 0;
+          this.#transport.recordProgress();
           yield newBytes;
         }
       } finally {

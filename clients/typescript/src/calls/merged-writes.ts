@@ -77,7 +77,8 @@ export class MergedWrites {
 
   run(write: MergeableWrite, credentials: Credentials): Promise<unknown> {
     const { namespace, key, scope, options } = write;
-    const id = JSON.stringify([namespace, key, scope, options.timeout, options.retry]);
+    const { timeout, defaultTimeout, retry } = options;
+    const id = JSON.stringify([namespace, key, scope, timeout, defaultTimeout, retry]);
     const waiting = this.#waitingRuns.get(id);
     const run = waiting && this.#mayJoin(waiting, write) ? waiting : this.#queueRun(id, write);
     const call = new WaitingCall(this.#transport, options);

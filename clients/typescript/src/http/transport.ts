@@ -21,6 +21,8 @@ import type { Wire } from './wire.ts';
 
 export interface TransportOptions extends RetrySettings {
   readonly timeoutMs: number;
+  /** Whether the program has set a timeout for the client. */
+  readonly isTimeoutChosen: boolean;
   readonly wire: Wire;
   readonly tracing: Tracing;
 }
@@ -92,7 +94,9 @@ export class Transport {
     return (this.#lanes[name] ??= new Lane(name));
   }
 
-  timeoutOf({ timeout }: CallOptions): number {
-    return timeout === undefined ? this.settings.timeoutMs : millisecondsOf(timeout);
+  timeoutOf({ timeout, defaultTimeout }: CallOptions): number {
+    const { timeoutMs, isTimeoutChosen } = this.settings;
+    const ofCall = isTimeoutChosen ? timeout : (timeout ?? defaultTimeout);
+    return ofCall === undefined ? timeoutMs : millisecondsOf(ofCall);
   }
 }

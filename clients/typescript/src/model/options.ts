@@ -21,6 +21,8 @@ import { checkReadTime, type ReadTime, timeField } from './read-time.ts';
 export interface CallOptions {
   /** The timeout of the whole call, including retries. Defaults to the client's timeout. */
   readonly timeout?: Duration;
+  /** Replaces the default of 10 seconds. A timeout that the call or the client sets wins. */
+  readonly defaultTimeout?: Duration;
   readonly signal?: AbortSignal;
   /** If false, the call is not retried. */
   readonly retry?: boolean;
@@ -124,6 +126,7 @@ export const CALL_RULES: Rules = {
   timeout: checkTimeout,
   signal: checkSignal,
   retry: checkBoolean,
+  defaultTimeout: checkTimeout,
 };
 
 export const HISTORY_RULES: Rules = { ...CALL_RULES, omitLarge: checkBoolean };
@@ -219,9 +222,11 @@ export const PLAIN_WRITE_RULES: Rules = {
 export const INCREMENT_RULES: Rules = { ...PLAIN_WRITE_RULES, ttl: checkTtlOrKeep };
 
 /** Picks only the general call options. */
-export function callOptionsOf({ timeout, signal, retry }: CallOptions): CallOptions {
+export function callOptionsOf(options: CallOptions): CallOptions {
+  const { timeout, defaultTimeout, signal, retry } = options;
   return {
     ...(timeout !== undefined && { timeout }),
+    ...(defaultTimeout !== undefined && { defaultTimeout }),
     ...(signal && { signal }),
     ...(retry !== undefined && { retry }),
   };

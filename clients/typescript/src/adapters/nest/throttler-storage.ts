@@ -10,6 +10,7 @@ import type { KvClient } from '../../kv-client.ts';
 import { checkBoolean, checkOptions, checkText, rule, type Rules } from '../../model/checks.ts';
 import { checkTimeout } from '../../model/duration.ts';
 import type { Entry } from '../../model/entry.ts';
+import { AdapterCalls, REQUEST_TIMEOUT_MS } from '../common/adapter-calls.ts';
 import type { AdapterCallOptions } from '../common/adapter-client.ts';
 
 export interface KvThrottlerOptions extends AdapterCallOptions {
@@ -55,15 +56,14 @@ const RESTARTS_MAX = 3;
 export class KvThrottlerStorage {
   readonly #kv: KvClient;
   readonly #prefix: string;
-  readonly #callOptions: AdapterCallOptions;
+  readonly #calls: AdapterCalls;
   readonly #lastBatches = new Map<string, Batch>();
 
   constructor(kv: KvClient, options: KvThrottlerOptions = {}) {
     checkOptions(options, RULES);
-    const { prefix = 'throttler/', ...callOptions } = options;
     this.#kv = kv;
-    this.#prefix = prefix;
-    this.#callOptions = callOptions;
+    this.#prefix = options.prefix ?? 'throttler/';
+    this.#calls = new AdapterCalls(kv, options, REQUEST_TIMEOUT_MS);
   }
 
   async increment(
@@ -82,7 +82,7 @@ export class KvThrottlerStorage {
       blockMs,
     });
     const position = ++batch.hits;
-    const { earlierHits, secondsLeft } = await batch.count;
+    const { earlierHits, secondsLeft } = await this.#calls.run(() => batch.count);
     const totalHits = earlierHits + position;
     const isBlocked = totalHits > limit;
     return {
@@ -137,7 +137,7 @@ export class KvThrottlerStorage {
       .atomic()
       .add(key, hits, { ttl: secondsOf(windowMs) })
       .get(key);
-    const committed = await addition.commit(this.#callOptions);
+    const committed = await addition.commit(this.#calls.options);
     // A transaction without checks always succeeds.
     return (committed.ok && committed.results[1]?.entry) as Entry;
   }
@@ -145,7 +145,7 @@ export class KvThrottlerStorage {
   /** Does nothing if the window has ended in the meantime. */
   async #changeWindow({ key, createRevision }: Entry, write: TransactionOperation): Promise<void> {
     const compare = [{ key, target: 'create_revision', number: createRevision } as const];
-    await this.#kv.call('Transaction', { compare, success: [write] }, this.#callOptions);
+    await this.#kv.call('Transaction', { compare, success: [write] }, this.#calls.options);
   }
 }
 
