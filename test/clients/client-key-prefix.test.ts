@@ -32,10 +32,13 @@ test('a user with a key prefix checks the health of the store, and keeps session
     areReadsLost && url.includes('app') ? Promise.reject(new Error('gone')) : fetch(url, request);
   await using kv = new KvClient(rest, { user, retry: false, fetch: losingReads });
 
-  const store = sessionStore(kv, { prefix: 'app:', timeout: '1m' });
+  const store = sessionStore(kv, { prefix: 'app:', timeout: '1m', userOf: () => 'ada' });
   for (const id of ['kept', 'ended']) await promisify(store.set)(id, { cookie: {} });
   await promisify(store.destroy)('ended');
   expect(await promisify(store.all)()).toEqual([{ id: 'kept', cookie: {} }]);
+  expect(await store.list('ada')).toEqual([{ id: 'kept', cookie: {} }]);
+  await store.destroyAll('ada');
+  expect(await store.list('ada')).toEqual([]);
 
   expect(await kvHealth(kv)).toEqual({ kvstore: { status: 'up' } });
   areReadsLost = true;

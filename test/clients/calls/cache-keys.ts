@@ -13,7 +13,7 @@ interface Cache {
 
 export function testCacheKeys(store: Store): void {
   test.each<[string, () => Cache]>([
-    ['keyv', () => new Keyv({ store: new KeyvKvStore(store.endpoints) })],
+    ['keyv', () => new Keyv({ store: new KeyvKvStore(store.endpoints, { timeout: '1m' }) })],
     [
       'unstorage',
       () => createStorage({ driver: kvstore({ endpoints: store.endpoints, base: 'app' }) }),

@@ -159,7 +159,7 @@ export function testLargeValues(store: Store): void {
 
   test('adapters support large values too', async () => {
     const text = 'é'.repeat(300_000);
-    const keyv = new Keyv({ store: new KeyvKvStore(store.rest) });
+    const keyv = new Keyv({ store: new KeyvKvStore(store.rest, { timeout: '1m' }) });
     await keyv.set('a', { text }, 600_000);
     expect([(await keyv.get<{ text: string }>('a'))?.text === text, await keyv.has('a')]).toEqual([
       true,
@@ -174,7 +174,7 @@ export function testLargeValues(store: Store): void {
     expect(await storage.getMeta('raw')).toMatchObject({ size: MIB });
     await storage.dispose();
 
-    const sessions = sessionStore(store.rest);
+    const sessions = sessionStore(store.rest, { timeout: '1m' });
     const cookie = { expires: new Date(Date.now() + 600_000).toISOString() };
     const set = (more: object) =>
       new Promise((resolve) => sessions.set('s', { cookie, ...more }, resolve));

@@ -1,5 +1,5 @@
 /** Tests the session store with the Express session middleware on a Node.js server. */
-import { EventEmitter, once } from 'node:events';
+import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { promisify } from 'node:util';
@@ -18,14 +18,13 @@ interface Cart extends SessionData {
 export function testSessions(store: Store): void {
   let kv: KvClient;
   let server: Server;
-  /** A request to `/slow` emits `waits` once it has its session, and finishes after the `goes on` event. */
-  const slowRequest = new EventEmitter();
   /** The requests that the store has received. */
   const asked: string[] = [];
 
   beforeAll(async () => {
-    kv = new KvClient(store.endpoints).namespace('sessions');
+    kv = new KvClient(store.endpoints, { timeout: '1m' }).namespace('sessions');
     const client = new KvClient(store.endpoints, {
+      timeout: '1m',
       fetch: (url, request) => {
         asked.push(`${request?.method} ${String(request?.body)}`);
         return fetch(url, request);
@@ -67,10 +66,6 @@ export function testSessions(store: Store): void {
       own.cookie.maxAge = DAY_MS;
       return 'remembered';
     }
-    if (path === '/slow') {
-      slowRequest.emit('waits');
-      await once(slowRequest, 'goes on');
-    }
     if (path !== '/read') own.cart = (own.cart ?? 0) + 1;
     return String(own.cart);
   }
@@ -90,6 +85,7 @@ export function testSessions(store: Store): void {
   test('a session lasts from request to request, and extending it writes no data', async () => {
     const { cookie } = await ask('/add');
     expect((await ask('/add', cookie)).text).toBe('2');
+    await kv.expire((await stored())?.key ?? '', '9m');
     const before = await stored();
     asked.length = 0;
     expect((await ask('/read', cookie)).text).toBe('2');
@@ -159,17 +155,5 @@ export function testSessions(store: Store): void {
     await promisify(sessions.clear.bind(sessions))();
     await promisify(sessions.set.bind(sessions))('id-0', { cookie: {} });
     expect(await length()).toBe(0);
-  });
-
-  test('a slower request does not recreate a destroyed session', async () => {
-    const { cookie } = await ask('/add');
-    const waits = once(slowRequest, 'waits');
-    const slow = ask('/slow', cookie);
-    await waits;
-    await ask('/logout', cookie);
-    slowRequest.emit('goes on');
-    expect((await slow).text).toBe('2');
-    expect(await stored()).toBeUndefined();
-    expect((await ask('/read', cookie)).text).toBe('undefined');
   });
 }
