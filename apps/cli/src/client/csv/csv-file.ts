@@ -347,14 +347,21 @@ export function rowLocation({ line }: Row): string {
   return line === GIVEN_HEADER_LINE ? '--header' : `line ${line}`;
 }
 
+/** Searching the header again for each column would take minutes for a wide table. */
+const repeatedNames = new WeakMap<readonly string[], ReadonlySet<string>>();
+
+function repeatedIn(cells: readonly string[]): ReadonlySet<string> {
+  return new Set(cells.toSorted().filter((cell, i, sorted) => cell === sorted[i - 1]));
+}
+
 /**
  * Returns how a user can refer to a column in a comma-separated option such as `--series-column`.
  * That is the column's name, or its 1-based position if the name is ambiguous or unsuitable there.
  */
 export function columnNameOrPosition({ cells }: Row, column: number): string {
   const name = cells[column] ?? '';
-  const isUsable =
-    /^[^,=\p{Cc}]{1,60}$/u.test(name) && cells.indexOf(name) === cells.lastIndexOf(name);
+  const isRepeated = repeatedNames.getOrInsertComputed(cells, repeatedIn).has(name);
+  const isUsable = /^[^,=\p{Cc}]{1,60}$/u.test(name) && !isRepeated;
   return isUsable ? name : String(column + 1);
 }
 
