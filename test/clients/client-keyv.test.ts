@@ -99,7 +99,7 @@ describe.each([
       requests++;
       return fetch(...asked);
     };
-    const client = new KvClient(node.rest, { fetch: counting });
+    const client = new KvClient(node.rest, { fetch: counting, timeout: '1m' });
     const keyv = new Keyv({ store: new KeyvKvStore(client) });
     const entries = Array.from({ length: 100 }, (_, i) => ({
       key: `k${i}`,

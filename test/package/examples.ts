@@ -8,7 +8,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { startStore, type Store } from '../../clients/typescript/testing/start-store.ts';
 import { root } from '../support/member.ts';
-import { blocksOf } from '../support/quick-start.ts';
+import { blocksOf, exampleFor } from '../support/quick-start.ts';
 import { readPages } from './pages.ts';
 import type { Run } from './tools.ts';
 
@@ -92,9 +92,7 @@ export function testExamples(project: string, run: Run, withPrograms: boolean): 
     }));
     const own = readFileSync(join(import.meta.dirname, 'fake-timers.test.ts.txt'), 'utf8');
     for (const { name, code } of [...files, { name: 'fake-timers.test.ts', code: own }]) {
-      const here = code
-        .replaceAll('http://127.0.0.1:8080', store.url)
-        .replaceAll("'@kvstore/", "'kvstore/");
+      const here = exampleFor(store.url, code).replaceAll("'@kvstore/", "'kvstore/");
       const forJest = here.replace(/^import .* from 'vitest';\n/m, '').replaceAll('vi.', 'jest.');
       writeFileSync(join(folder, name), type === 'module' ? here : forJest);
     }

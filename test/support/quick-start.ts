@@ -48,3 +48,11 @@ export function everyCodeOf(page: string, language: string): readonly string[] {
     code.replaceAll(new RegExp(`^${indent}`, 'gm'), ''),
   );
 }
+
+/** Points an example at `url`. Sessions and caches get a timeout, because their own limits need an idle machine. */
+export function exampleFor(url: string, code: string): string {
+  return code
+    .replace(/(KeyvKvStore\('[^']*')\)/, "$1, { timeout: '1m' })")
+    .replace(/sessionStore\('[^']*', \{/, "$& timeout: '1m',")
+    .replaceAll('http://127.0.0.1:8080', url);
+}

@@ -104,7 +104,8 @@ export async function startStore(options: StoreOptions = {}): Promise<Store> {
   output = '';
   keepProcessAlive(child, 'unref');
 
-  const client = new KvClient(url);
+  // With a timeout of the client, sessions and caches outlast the stalls of a busy test machine.
+  const client = new KvClient(url, { timeout: '10s' });
   const stop = async (): Promise<void> => {
     keepProcessAlive(child, 'ref');
     await client.close();

@@ -47,7 +47,8 @@ export class AppModule implements NestModule {
   static register(options: AppOptions): DynamicModule {
     return {
       module: AppModule,
-      imports: [KvModule.forRoot({ endpoints: options.endpoints })],
+      // Without a timeout, sessions and rate limits fail after two seconds of an outage.
+      imports: [KvModule.forRoot({ endpoints: options.endpoints, timeout: '10s' })],
       providers: [{ provide: APP_OPTIONS, useValue: options }],
     };
   }

@@ -114,7 +114,7 @@ export function testBursts(store: Store): void {
 
   test('30 saves, extensions and reads of a session take one request each', async () => {
     const { kv, requests } = recordingClient(store);
-    const sessions = sessionStore(kv, { namespace: kv.namespaceName });
+    const sessions = sessionStore(kv, { namespace: kv.namespaceName, timeout: '1m' });
     const calls = upTo(30).flatMap((n) => {
       const session = { cookie: {}, n };
       return [

@@ -10,7 +10,7 @@ import { transformSync } from 'esbuild';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { root } from '../../support/member.ts';
-import { codeOf } from '../../support/quick-start.ts';
+import { codeOf, exampleFor } from '../../support/quick-start.ts';
 import type { Store } from '../../support/store.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
@@ -36,9 +36,11 @@ export function testRecipes(store: Store): void {
 
   /** `more` is code that a user would add below the example. */
   function wordsFor(heading: string, more = ''): readonly string[] {
-    const source = codeOf(PAGES[heading] ?? 'docs/build/client.md', heading, 'ts')
-      .replaceAll('http://127.0.0.1:8080', store.rest)
-      .replaceAll("'kvstore/client", "'@kvstore/client");
+    const example = codeOf(PAGES[heading] ?? 'docs/build/client.md', heading, 'ts');
+    const source = exampleFor(store.rest, example).replaceAll(
+      "'kvstore/client",
+      "'@kvstore/client",
+    );
     const { code } = transformSync(source, { loader: 'ts' });
     return ['--input-type=module', '--eval', code + more];
   }
