@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Layout } from '../../apps/supervisor/src/cli/arguments.ts';
 import { killLeftoverClusters } from '../support/cluster.ts';
+import { withThreadStarts } from '../support/gateway-threads.ts';
 import { ClusterOfTrials } from './cluster-of-trials.ts';
 import { type Scenario, scenariosOf } from './scenarios.ts';
 import { ELECTION } from './trial.ts';
@@ -53,7 +54,9 @@ export function testScenarios(layout: Layout, isChosen: (scenario: Scenario) => 
     test.each(scenarios)(
       '$name loses nothing, duplicates nothing and recovers',
       async (scenario) => {
-        const gapMsMax = Math.max(GAP_MS_MAX, BUSY_FACTOR * scenario.bounds.gapMsMax);
+        const gapMsMax = withThreadStarts(
+          Math.max(GAP_MS_MAX, BUSY_FACTOR * scenario.bounds.gapMsMax),
+        );
         for (let trial = 0; trial < (scenario.name === 'kill-leader' ? 2 : 1); trial++) {
           const { report, failure } = await runUndisturbed(trials, scenario, trial);
           hasFailed ||= failure !== undefined;

@@ -99,9 +99,11 @@ test('the frozen disk of a member of the newest release is found, by an old gate
   await disk.freeze();
   expect(await kvstore('member can-stop node-2')).toEqual(exits(3, 'node-3: '));
   expect(await atOld('member can-stop node-2')).toEqual(exits(3, 'node-3: '));
-  expect(await cluster.command('upgrade', '--timeout', '3')).toEqual(
-    exits(1, 'stops before node-3'),
-  );
+  // The message depends on whether the member's own probe has found the stall yet.
+  expect(await cluster.command('upgrade', '--timeout', '3')).toEqual({
+    code: 1,
+    output: expect.stringMatching(/(stops before|nothing was changed:) node-3/),
+  });
   await disk.thaw();
   expect(await kvstore('member can-stop node-2 --wait 30s')).toEqual(exits(0, 'yes: node-2'));
 });

@@ -22,12 +22,12 @@ let standby: ProcessRegion;
 
 beforeAll(async () => {
   sites = await WitnessedRegions.start(directory.path, () => ({ env: TIMES }));
-}, 120_000);
+});
 
 beforeEach(async () => {
   primary = await sites.untilProtected();
   standby = sites.other(primary);
-}, 120_000);
+});
 
 async function switchOver(): Promise<void> {
   await standby.catchUp();
@@ -63,36 +63,32 @@ test('a client follows a switchover, and its watches and locks learn that histor
   expect((await kv.lock('job')).revision).toBeGreaterThan(lock.revision);
 });
 
-longTest()(
-  'a write whose answer is lost is not applied again by the new primary',
-  async () => {
-    let tries = 0;
-    const losing: Fetch = async (url, request) => {
-      const answer = await fetch(url, request);
-      if (url.endsWith('/livez') || ++tries > 1) return answer;
-      await switchOver();
-      throw new Error('the answer is lost');
-    };
-    const kv = new KvClient([primary.url, standby.url], { fetch: losing, timeout: '100s' });
-    const operations = [{ type: 'add', key: 'sum', by: 1 }] as const;
-    await expect(kv.call('Transaction', { operations })).rejects.toMatchObject({
-      code: 'COMMIT_UNKNOWN',
-      details: { promoted: true },
-    });
-    expect((await kv.get('sum'))?.version).toBe(1);
+longTest()('a write whose answer is lost is not applied again by the new primary', async () => {
+  let tries = 0;
+  const losing: Fetch = async (url, request) => {
+    const answer = await fetch(url, request);
+    if (url.endsWith('/livez') || ++tries > 1) return answer;
+    await switchOver();
+    throw new Error('the answer is lost');
+  };
+  const kv = new KvClient([primary.url, standby.url], { fetch: losing, timeout: '100s' });
+  const operations = [{ type: 'add', key: 'sum', by: 1 }] as const;
+  await expect(kv.call('Transaction', { operations })).rejects.toMatchObject({
+    code: 'COMMIT_UNKNOWN',
+    details: { promoted: true },
+  });
+  expect((await kv.get('sum'))?.version).toBe(1);
 
-    // A write that was first sent after the promotion cannot be in the copy.
-    const retry = (age: string) =>
-      fetch(`${standby.url}/api/v1/keys/later`, {
-        method: 'PUT',
-        headers: { 'kv-retry-age': age },
-      });
-    await eventually('a young retry is applied', async () => (await retry('100')).ok);
-    expect((await retry('3600000')).status).toBe(504);
-    expect((await retry('soon')).status).toBe(400);
-  },
-  120_000,
-);
+  // A write that was first sent after the promotion cannot be in the copy.
+  const retry = (age: string) =>
+    fetch(`${standby.url}/api/v1/keys/later`, {
+      method: 'PUT',
+      headers: { 'kv-retry-age': age },
+    });
+  await eventually('a young retry is applied', async () => (await retry('100')).ok);
+  expect((await retry('3600000')).status).toBe(504);
+  expect((await retry('soon')).status).toBe(400);
+});
 
 longTest()('the command line follows, and exports what a former primary has', async () => {
   const { revision } = JSON.parse(await kvstore('put', 'b', 'before', '-o', 'json')) as {
@@ -147,7 +143,6 @@ except KvError as error:
     await switchOver();
     expect((await running).stdout).toBe('ready\nREVISION_COMPACTED True v\n');
   },
-  120_000,
 );
 
 longTest().each([
