@@ -3,7 +3,6 @@
  * `MessageSchema` describes. A field `create_revision` of a message is `createRevision` in GraphQL.
  * GraphQL has no maps, so tags are a list of names and values there.
  */
-/// <reference lib="esnext.collection" />
 import {
   newMessage,
   numberRange,

@@ -8,7 +8,6 @@
  *      A seeded test compares them.
  *   2. Nothing here reports an error. For undefined, the caller asks graphql-js.
  */
-/// <reference lib="esnext.collection" />
 import {
   coerceInputLiteral,
   type FieldNode,

@@ -1,4 +1,3 @@
-/// <reference lib="esnext.collection" />
 import {
   type Command,
   decodeRecord,
