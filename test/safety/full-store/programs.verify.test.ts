@@ -66,8 +66,14 @@ test(
       },
       { concurrency: 64, attempts: 2, backoff: 0, onError: () => undefined },
     );
-    await eventually('the first jobs are done', () => done.size > 100);
-    expect(await store.refusal()).toContain('the disk is full');
+    await eventually('jobs are done while the store is full', async () => {
+      const doneBefore = done.size;
+      await eventually('more jobs are done', () => done.size > doneBefore + 100);
+      const isFull = (await store.refusal()).includes('the disk is full');
+      // The store may have found room since it was filled.
+      if (!isFull) await fillUntilRefused(store);
+      return isFull;
+    });
     await store.compactUntil('all jobs are done', async () => done.size === JOBS);
     await worker.stop();
     expect(Object.values(await queue.counts()).every((count) => count === 0)).toBe(true);
