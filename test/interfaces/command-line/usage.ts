@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { KvClient } from '@kvstore/client';
-import { freePort } from '@kvstore/testing';
+import { eventually, freePort } from '@kvstore/testing';
 import { CLI_MAIN } from '../../support/command-line.ts';
 import { MIB } from '../../support/workloads/large-value.ts';
 import { Member } from '../../support/member.ts';
@@ -59,10 +59,16 @@ export function testUsage(session: Session): void {
       _kvstore
       (IFS=,; echo "\${COMPREPLY[*]}")
     done`;
-    const { stdout } = spawnSync('bash', ['--norc', '-c', script], {
-      env: { ...env(), NODE: process.execPath, PROGRAM: CLI_MAIN },
+    let lines: readonly string[] = [];
+    // The completion of keys gives up after half a second, which a busy machine may need.
+    await eventually('keys are offered', () => {
+      const { stdout } = spawnSync('bash', ['--norc', '-c', script], {
+        env: { ...env(), NODE: process.execPath, PROGRAM: CLI_MAIN },
+      });
+      lines = stdout.toString().split('\n');
+      return lines[3] !== '' && lines[4] !== '';
     });
-    expect(stdout.toString().split('\n')).toEqual([
+    expect(lines).toEqual([
       'member',
       'add',
       '--revision',
