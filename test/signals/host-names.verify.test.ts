@@ -41,6 +41,14 @@ test.each([
       await untilWritten(target, 'without the third machine');
       await withFault(kill, second);
       await untilWritten(target, 'after a restart of the second machine');
+      // A storage that is still starting exits if it loses every nats-server.
+      const { metrics } = cluster.member(cluster.processWith('storage-2'));
+      const isReady = () =>
+        fetch(new URL('/readyz', metrics!)).then(
+          ({ ok }) => ok,
+          () => false,
+        );
+      await eventually('the second storage serves', isReady, WAIT_MS);
 
       // The first machine is now reachable only by its last known address. With NATS, no other
       // server is left.
