@@ -80,7 +80,7 @@ async function restore(admin: Administrator): Promise<void> {
     Boolean((await backupsOf(admin)).backups?.length),
   );
   await admin.call('DeleteRange', { prefix: 'users/' });
-  await restoreInPlace(admin, { revision, ...(!admin.beginsReleased && { all: true }) });
+  await restoreInPlace(admin, { revision, all: true });
 }
 
 export async function restoreInPlace(
