@@ -21,13 +21,13 @@ export interface Recording {
 export const fileOf = (name: string): string => join(root, 'test/alerts/testdata', `${name}.json`);
 
 export class Recorder {
-  readonly #cluster: Pick<Cluster, 'file'>;
+  readonly #cluster: Cluster;
   readonly #metrics = new Set(rules.flatMap(({ expr }) => metricsIn(expr)));
   readonly #series = new Map<string, (number | undefined)[]>();
   readonly #beganSeconds = Date.now() / 1_000;
   #scrapes = 0;
 
-  constructor(cluster: Pick<Cluster, 'file'>) {
+  constructor(cluster: Cluster) {
     this.#cluster = cluster;
   }
 

@@ -1,4 +1,4 @@
-/** Several faults at once, and the control run without any. */
+/** Several faults at once, and the control runs without any. */
 import { readdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RESTART_MS_MAX } from '../bounds.ts';
@@ -7,7 +7,7 @@ import { THREE_NODES } from '../flags.ts';
 import { HOUR_MS, settableClocks, skewClock } from '../inject/clocks.ts';
 import { damageStorage } from '../inject/files.ts';
 import { kill, storm } from '../inject/processes.ts';
-import { limitOpenFiles } from '../inject/resources.ts';
+import { limitOpenFiles, saturate } from '../inject/resources.ts';
 import { aimedAt, everyProcess, followers } from '../victims.ts';
 import { backupCopyFolder, backupFolder } from './backups.ts';
 
@@ -45,5 +45,11 @@ export const mixtures: readonly Fault[] = [
     name: 'quiet',
     needs: [backupFolder, backupCopyFolder],
     alerts: { fires: [], flags: ['--nats', '3'], minutes: 10 },
+  },
+  {
+    // Record it alone: it takes the whole machine.
+    name: 'saturated',
+    inject: saturate(6),
+    alerts: { fires: [], flags: THREE_NODES, minutes: 6 },
   },
 ];

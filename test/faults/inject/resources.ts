@@ -1,8 +1,10 @@
-/** Injectors that take disk space, disk speed or file descriptors away. */
+/** Injectors that take disk space, disk speed, CPU time or file descriptors away. */
 import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { mkdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fillDisk, mountTmpfs } from '../../support/host/tmpfs.ts';
+import { Program } from '../../support/program.ts';
 import type { Injector, Repair, Target } from '../fault.ts';
 import { writeSetting } from '../preloaded/settings.ts';
 import type { Need } from '../site.ts';
@@ -62,4 +64,16 @@ export function setSoftFileLimit(pid: number, limit: number): void {
 /** Lowers the hard limit too, to which Node.js raises its soft limit. In most containers this cannot be undone. */
 export function limitOpenFiles(pid: number, limit: number): void {
   execFileSync('prlimit', ['--pid', String(pid), `--nofile=${limit}`]);
+}
+
+/** For this long, 32 callers put values of 2 KB and 32 get them, as fast as the cluster answers. */
+export function saturate(minutes: number): Injector {
+  return async ({ site, cluster }) => {
+    const value = join(site.folder, 'value');
+    writeFileSync(value, randomBytes(1_000).toString('hex'));
+    const urls = Array.from({ length: 1_000 }, (_, n) => `${cluster.http[0]}/api/v1/keys/${n}`);
+    const load = (...flags: readonly string[]) =>
+      new Program(['h2load', '--h1', '-c32', `-D${minutes}m`, ...flags, ...urls]).result();
+    await Promise.all([load('-d', value, '-H', ':method: PUT'), load()]);
+  };
 }
