@@ -316,6 +316,11 @@ export class Cluster {
     return Cluster.commandOn(this.dataDir, ...words);
   }
 
+  /** Runs `upgrade` of the version whose supervisor is this script. */
+  upgradeTo(main: string): Promise<CommandResult> {
+    return Cluster.#run(this.dataDir, ['upgrade'], {}, main);
+  }
+
   /** Runs a command with credentials, for a cluster with users. */
   commandAs(
     { username, password }: { readonly username: string; readonly password: string },
@@ -332,8 +337,13 @@ export class Cluster {
     return Cluster.#run(dataDir, words);
   }
 
-  static #run(dataDir: string, words: readonly string[], env = {}): Promise<CommandResult> {
-    return new Program([...NODE, MAIN, ...words, '--data-dir', dataDir], {
+  static #run(
+    dataDir: string,
+    words: readonly string[],
+    env = {},
+    main = MAIN,
+  ): Promise<CommandResult> {
+    return new Program([...NODE, main, ...words, '--data-dir', dataDir], {
       cwd: root,
       env: { ...process.env, ...env },
       stdio: ['ignore', 'pipe', 'pipe'],

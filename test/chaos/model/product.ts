@@ -12,7 +12,7 @@ export interface Product {
   readonly Client: typeof KvClient;
   /** Callers use only what this version has. */
   readonly version: string;
-  /** Whether the servers are upgraded to the checkout under load, in place of the seed's outage. */
+  /** Whether the servers roll to the checkout, back and forward under load, in place of the seed's outage. */
   readonly isUpgraded?: boolean;
 }
 

@@ -5,7 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Dice } from '@kvstore/testing';
-import { releasedPackage } from '../../releases/fixtures.ts';
+import { NEWEST_LEVEL, releasedPackage } from '../../releases/fixtures.ts';
 import { bulkAction } from './actions/catalogue.ts';
 import { bounded } from './bounded.ts';
 import { Caller } from './callers/caller.ts';
@@ -20,7 +20,7 @@ import { Workload } from './callers/workload.ts';
 import { type Circumstances, circumstancesOf } from './circumstances.ts';
 import { History } from './history.ts';
 import { OWNERS, Rights, VISITOR } from './people.ts';
-import type { Product } from './product.ts';
+import { CHECKOUT, type Product } from './product.ts';
 import { keepEvidence, type SeedReport } from './report.ts';
 import { ChangeLog } from './rules/change-log.ts';
 import { difference } from './rules/difference.ts';
@@ -91,11 +91,7 @@ class SeedRun {
     this.#deployment = deployment;
     this.#dice = dice;
     this.#fieldDice = fieldDice;
-    this.#admin = new Administrator(
-      deployment,
-      deployment.logins.admin,
-      circumstances.outage === UPGRADE,
-    );
+    this.#admin = new Administrator(deployment, deployment.logins.admin);
     this.#rights = new Rights(circumstances.login);
     this.#faults = new CallerFaults(circumstances.callerFaults, this.#ownDice());
   }
@@ -184,8 +180,11 @@ class SeedRun {
 
   async #disturb(): Promise<void> {
     if (this.#circumstances.outage !== UPGRADE) return this.#deployment.disturb();
-    await this.#deployment.upgrade();
-    if (this.#rights.hasRoles) await this.#admin.grantHistory();
+    await this.#deployment.roll(CHECKOUT.build, NEWEST_LEVEL);
+    await sleep(FAULT_MS);
+    await this.#deployment.roll(releasedPackage());
+    await sleep(FAULT_MS);
+    await this.#deployment.roll(CHECKOUT.build);
     await this.#admin.untilNewestLevel();
     // The callers go on, so that they also meet what the new level turns on.
     await sleep(FAULT_MS);

@@ -1,8 +1,6 @@
 /** A cluster of the newest release tries this version with the level held, and goes back, while clients write. */
-import { execFile } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { Cluster, eachLayout } from '../../support/cluster.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { Writers } from '../../support/workloads/writers.ts';
@@ -47,7 +45,7 @@ test.each(eachLayout({ inCi: 'services' }))(
     await expectHeld(rest);
 
     writeFileSync(configFile, '{}');
-    await promisify(execFile)(process.execPath, [main, 'upgrade', '--data-dir', dataDir]);
+    expect(await cluster.upgradeTo(main)).toMatchObject({ code: 0 });
     expect(await versionOf(rest)).toBe(releasedVersion);
     await untilLevel(rest, NEWEST_LEVEL);
     await writers.stop();

@@ -30,11 +30,8 @@ const ATTEMPT_MS = 2_000;
 
 export class Administrator {
   readonly #wire: RestWire;
-  /** Whether the callers begin on the last release, in which a set replaces all fields. */
-  readonly beginsReleased: boolean;
 
-  constructor(store: Pick<Deployment, 'gateways'>, login: Credentials, beginsReleased = false) {
-    this.beginsReleased = beginsReleased;
+  constructor(store: Pick<Deployment, 'gateways'>, login: Credentials) {
     const addresses = () => store.gateways.map(({ http }) => http);
     this.#wire = new RestWire(new Http(addresses, authorizationOf(login)));
   }
@@ -59,7 +56,7 @@ export class Administrator {
     return { wasRepeated: failure !== undefined };
   }
 
-  async addPeople({ login, age }: Circumstances): Promise<void> {
+  async addPeople({ login }: Circumstances): Promise<void> {
     if (!new Rights(login).hasRoles) return;
     for (const role of PEOPLE)
       await this.insist('RoleSet', { role, permissions: permissionsOf(role) });
@@ -71,10 +68,8 @@ export class Administrator {
       const user = { username, roles: [username, HISTORY_ROLE], auth_method: login, ...password };
       await this.call('UserSet', user);
       if (username === 'admin') continue;
-      // The person's rights are checked by every later call, and this change must keep them. The last
-      // release replaces the whole user instead.
-      const kept = age === 'released' || this.beginsReleased ? user : { username };
-      await this.call('UserSet', { ...kept, watches: WATCHES_MAX });
+      // The person's rights are checked by every later call, and this change must keep them.
+      await this.call('UserSet', { username, watches: WATCHES_MAX });
     }
   }
 
@@ -110,7 +105,6 @@ export class Administrator {
 
   /** Sets each field by a request of its own, all at once. None may undo another. */
   async #race<Name extends OperationName>(name: Name, id: RequestOf<Name>, fields: object) {
-    if (this.beginsReleased) return void (await this.insist(name, { ...id, ...fields }));
     const requests = Object.entries(fields).map(([field, value]) => ({
       ...id,
       [field]: value as unknown,

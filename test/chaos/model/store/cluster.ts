@@ -11,7 +11,7 @@ import type { Layout } from '../../../support/cluster.ts';
 import { type Scenario, setupOf } from '../../scenarios.ts';
 import { stateViolations, untilWhole } from '../../trial.ts';
 import type { Circumstances } from '../circumstances.ts';
-import { configure, type Deployment, FAULT_MS, needsClocks } from './deployment.ts';
+import { configure, type Deployment, FAULT_MS, holdLevel, needsClocks } from './deployment.ts';
 import { authorizationOf, type Logins } from './logins.ts';
 import { scenarioOf } from './outages.ts';
 
@@ -48,8 +48,9 @@ export async function startCluster(
       return site.cluster.file.gateways;
     },
     restart: (next) => site.relaunch(supervisorOf(next)),
-    async upgrade() {
-      const { code, output } = await site.cluster.command('upgrade');
+    async roll(next, heldLevel) {
+      holdLevel(site.folder, heldLevel);
+      const { code, output } = await site.cluster.upgradeTo(supervisorOf(next));
       if (code !== 0) throw new Error(`the upgrade has failed: ${output}`);
     },
     async disturb() {

@@ -13,8 +13,8 @@ export interface Deployment {
   readonly gateways: readonly { readonly http: string; readonly grpc: string }[];
   /** Stops all processes, and starts them from this build. */
   restart(build: string): Promise<void>;
-  /** Replaces the processes by those of the checkout, as an operator would. */
-  upgrade(): Promise<void>;
+  /** Replaces the processes by those of this build, as an operator would, and holds the feature level if one is given. */
+  roll(build: string, heldLevel?: number): Promise<void>;
   /** Injects the outage of the seed, if it has one, and repairs it. */
   disturb(): Promise<void>;
   /** Resolves when all members serve the same data. Rejects if a process has ended by itself. */
@@ -31,6 +31,13 @@ export function needsClocks({ age, login }: Circumstances): boolean {
   return age === 'compacted' || new Rights(login).hasRoles;
 }
 
+/** Writes the configuration file of the processes, and returns its path. */
+export function holdLevel(folder: string, level?: number): string {
+  const file = join(folder, 'model.yaml');
+  writeFileSync(file, JSON.stringify({ feature_level_limit: level }));
+  return file;
+}
+
 /** Turns the circumstances into files and variables. */
 export function configure(
   circumstances: Circumstances,
@@ -38,6 +45,7 @@ export function configure(
 ): Promise<Logins> {
   const { layout, threads, encryption, memory, age } = circumstances;
   const { folder, setVariables } = surroundings;
+  setVariables({ KVSTORE_CONFIG: holdLevel(folder) });
   if (layout !== 'services') setVariables({ KVSTORE_GATEWAY_THREADS: String(threads) });
   if (memory === 'small') {
     // Threads take their share of the limit.

@@ -4,7 +4,7 @@ import type { Layout } from '../../../support/cluster.ts';
 import { type Scenario, scenariosOf } from '../../scenarios.ts';
 
 export const NO_OUTAGE = 'none';
-/** The processes of the last release are replaced by those of the checkout. No seed draws this. */
+/** The processes of the last release roll to the checkout, back and forward. No seed draws this. */
 export const UPGRADE = 'upgrade';
 export const OUTAGES_OF_ONE_NODE = ['kill', 'restart', 'freeze'] as const;
 

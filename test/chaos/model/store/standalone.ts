@@ -7,8 +7,7 @@ import { preloaded } from '../../../faults/preloaded/preloaded.ts';
 import { Member } from '../../../support/member.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import type { Circumstances } from '../circumstances.ts';
-import { CHECKOUT } from '../product.ts';
-import { configure, type Deployment, FAULT_MS, needsClocks } from './deployment.ts';
+import { configure, type Deployment, FAULT_MS, holdLevel, needsClocks } from './deployment.ts';
 import { OUTAGES_OF_ONE_NODE } from './outages.ts';
 
 export async function startStandalone(
@@ -57,7 +56,10 @@ export async function startStandalone(
       if (outage !== undefined) await faults[outage]();
     },
     restart,
-    upgrade: () => restart(CHECKOUT.build),
+    roll(next, heldLevel) {
+      holdLevel(folder, heldLevel);
+      return restart(next);
+    },
     async untilWhole() {
       await fetch(new URL('/livez', node().metrics));
     },
