@@ -32,7 +32,7 @@ beforeAll(async () => {
   const both = cluster.names('gateway', 'storage');
   await cluster.kill(...both);
   await cluster.startAgain(...both);
-  await cluster.untilReady(120_000);
+  await cluster.untilReady();
   await eventually('it lists keys', async () => {
     return (await fetch(`${cluster.http[0]}/api/v1/keys?limit=1`)).ok;
   });

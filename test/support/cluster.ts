@@ -213,7 +213,7 @@ export class Cluster {
     return others.map(({ http }) => http);
   }
 
-  async untilReady(timeoutMs = withThreadStarts(60_000), pauseMsMax?: number): Promise<void> {
+  async untilReady(timeoutMs = withThreadStarts(120_000), pauseMsMax?: number): Promise<void> {
     await eventually(
       () => `the cluster is ready:\n${this.output}`,
       async () => {

@@ -257,7 +257,7 @@ async function resumeBackups(cluster: Cluster): Promise<void> {
 async function restart(cluster: Cluster): Promise<void> {
   const names = cluster.processesOf('consensus', 'storage', 'gateway');
   await cluster.kill(...names);
-  await cluster.untilReady(120_000);
+  await cluster.untilReady();
 }
 
 /** The metrics on which KVStoreDiskFull and KVStoreCapacityCritical fire. */
