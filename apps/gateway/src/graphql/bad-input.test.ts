@@ -334,7 +334,11 @@ test.each([
   ['{ keys(first: 1001) { nodes { key } } }', 'The field first is above 1000.'],
   ['{ hotKeys(limit: 101) { seconds } }', 'The field limit is 101'],
   ['{ key(key: "a", consistency: SESSION) { key } }', 'needs minRevision.'],
-  ['{ keys(every: 4) { nodes { text } } }', 'allows selecting only id,'],
+  [
+    'mutation { transaction(input: {operations: [{type: GET, key: "a"}], ifUnchanged: [{revision: 0, count: 999999999}]}) { revision } }',
+    'ifUnchanged names 999999999 keys',
+  ],
+  ['{ keys(every: 4) { nodes { text } } }', 'needs a selection of only id,'],
   ['mutation { setRetention(input: {ageSeconds: 1, revisions: 0}) { oldest } }', 'ageSeconds is 1'],
 ])('the error for %s uses the names of the schema', async (query, message) => {
   const { errors } = await post(JSON.stringify({ query }));

@@ -10,10 +10,10 @@
  *
  * An invalid request causes a `FailureException`, which says what to send instead.
  */
-import { FieldError, parseJson } from '@kvstore/api';
+import { BodyError, parseJson } from '@kvstore/api';
 import { FailureException, refuse } from '@kvstore/contract';
 import { checkTimeout } from '@kvstore/service';
-import { isExactNumber, nearestName, WHOLE_TEXT } from '@kvstore/std';
+import { isExactNumber, nearestName, phrase, WHOLE_TEXT } from '@kvstore/std';
 import { refuseCoding } from '../http/content-coding.ts';
 import { digestsIn, verifyBody } from '../http/digests.ts';
 import type { KeyExchange } from '../http/keys/key-exchange.ts';
@@ -196,8 +196,7 @@ function parseStrictJson(bytes: Uint8Array, subjectInErrors: string, exactMember
   try {
     return parseJson(bytes, exactMember);
   } catch (error) {
-    if (error instanceof FieldError)
-      return refuse(error.message.replace('The body', subjectInErrors));
+    if (error instanceof BodyError) return refuse(phrase`${subjectInErrors} ${error.fault}.`);
     throw error;
   }
 }

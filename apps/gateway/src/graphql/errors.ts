@@ -66,12 +66,12 @@ export function responseErrors(
 export function responseError(error: unknown, calls: Calls, requestId: string): ResponseError {
   const found = graphqlFailureOf(error) ?? calls.handleException(error, requestId);
   const { locations, path, nodes } = error instanceof GraphQLError ? error : {};
-  const detail = withGraphqlNames(found.detail, nodes?.[0]);
+  const spelled = withGraphqlNames(found, nodes?.[0]);
   return {
-    message: detail,
+    message: spelled.detail,
     ...(locations !== undefined && { locations: locations.slice(0, LOCATIONS_MAX) }),
     ...(path !== undefined && { path }),
-    extensions: problemOf({ ...found, detail }, requestId),
+    extensions: problemOf(spelled, requestId),
   };
 }
 

@@ -1,25 +1,31 @@
-/**
- * Translates the field names in a validation error for GraphQL users. All protocols share one
- * validation, whose messages use the names of the gRPC API: `min_revision` instead of
- * `minRevision`, and `limit` instead of `first`.
- */
+/** Spells the fields that a failure names as the GraphQL schema does. */
+import type { Failure } from '@kvstore/contract';
+import { spell } from '@kvstore/std';
 import { type ASTNode, Kind } from 'graphql';
 
-/** A fixed list, because a message may also quote the user's text, which must stay unchanged. */
-const SNAKE_CASE_FIELDS =
-  /\b(age_seconds|ttl_seconds|retention_seconds|time_ms|keep_ttl|if_version|group_by|lease_only|only_namespace|(min|from|mod)_revision|mod_revision(_not)?_in)\b/g;
+/** A connection has other names for the fields of a page. */
+const CONNECTION_ARGUMENTS = new Map([
+  ['limit', 'first'],
+  ['cursor', 'after'],
+]);
+/** GraphQL has no argument for `keys_only`, but derives it from the selection. */
+const KEYS_ONLY = 'a selection of only id, namespace, key, version and modRevision';
 
 /** `node` is the field of the GraphQL document that failed. */
-export function withGraphqlNames(detail: string, node: ASTNode | undefined): string {
-  if (!detail.startsWith('The field ')) return detail;
-  const hasFirst =
-    node?.kind === Kind.FIELD && node.arguments?.some(({ name }) => name.value === 'first');
-  return detail
-    .replace(/^The field limit /, hasFirst ? 'The field first ' : 'The field limit ')
-    .replace('needs keys_only', 'allows selecting only id, namespace, key, version and modRevision')
-    .replace(SNAKE_CASE_FIELDS, camelCase);
-}
-
-function camelCase(name: string): string {
-  return name.replace(/_(.)/g, (_match, letter: string) => letter.toUpperCase());
+export function withGraphqlNames(failure: Failure, node: ASTNode | undefined): Failure {
+  const { sentence, detail, extra } = failure;
+  // A copy of a failure with another detail still has the sentence of the original.
+  if (sentence === undefined || spell(sentence) !== detail) return failure;
+  const given = node?.kind === Kind.FIELD ? node.arguments : undefined;
+  const nameOf = (field: string): string => {
+    if (field === 'keys_only') return KEYS_ONLY;
+    const alias = given?.find(({ name }) => name.value === CONNECTION_ARGUMENTS.get(field));
+    return alias?.name.value ?? field.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase());
+  };
+  const field = extra?.['field'];
+  return {
+    ...failure,
+    detail: spell(sentence, nameOf),
+    ...(typeof field === 'string' && { extra: { ...extra, field: nameOf(field) } }),
+  };
 }

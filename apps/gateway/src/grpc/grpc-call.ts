@@ -118,7 +118,7 @@ export function readMessage<Message>(bytes: Buffer, decode: (bytes: Buffer) => M
   try {
     return decode(bytes);
   } catch (error) {
-    if (error instanceof FieldError) refuse(error.message);
+    if (error instanceof FieldError) refuse(error.sentence);
     if (error instanceof DecodeError) refuse('The message is not a valid request for this method.');
     throw error;
   }

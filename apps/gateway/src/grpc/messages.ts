@@ -10,7 +10,7 @@
  */
 import { FieldError, ProtoReader, valueFault, WireType } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
-import { DecodeError } from '@kvstore/std';
+import { aboutField, DecodeError } from '@kvstore/std';
 
 export interface Conditions {
   /** Undefined if the condition is not set. */
@@ -148,7 +148,7 @@ function readKeyedMessage<M extends Mutable<KeyName>>(
 }
 
 function refuseEmptyNamespace(): never {
-  throw new FieldError(`The field namespace ${valueFault('NAMESPACE', '')}.`);
+  throw new FieldError(aboutField('namespace', `${valueFault('NAMESPACE', '')}`));
 }
 
 function readPutField(

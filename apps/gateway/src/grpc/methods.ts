@@ -94,7 +94,8 @@ const CONSISTENCIES: readonly (Consistency | undefined)[] = Object.assign([], {
 function decodeGet(call: GrpcCall): GetInput {
   const message = call.read(readGet);
   const consistency =
-    CONSISTENCIES[message.consistency] ?? refuseField('consistency is not a value of Consistency');
+    CONSISTENCIES[message.consistency] ??
+    refuseField('consistency', 'is not a value of Consistency');
   return getInputOf({ ...message, consistency });
 }
 

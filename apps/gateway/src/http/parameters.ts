@@ -1,9 +1,9 @@
 /** Typed values of query parameters. Throws `FailureException`, answered as INVALID_ARGUMENT. */
 import type { Consistency } from '@kvstore/cluster-client';
-import { failure, FailureException, Limits } from '@kvstore/contract';
+import { Limits, refuse } from '@kvstore/contract';
 import { DEFAULT_NAMESPACE, sortedTags } from '@kvstore/service';
 import type { Tag } from '@kvstore/state-machine';
-import { DURATION_FORMS, parseDuration, revision, type Revision } from '@kvstore/std';
+import { DURATION_FORMS, parseDuration, phrase, revision, type Revision } from '@kvstore/std';
 import type { Query } from './query.ts';
 import { queryOf } from './request-target.ts';
 
@@ -27,7 +27,7 @@ export function peekTimeoutMs(target: string): number {
 export function durationOf(query: Query, name: string): number | undefined {
   const text = query.get(name);
   if (text === undefined) return undefined;
-  return parseDuration(text) ?? refuseParameter(`${name} must be a duration: ${DURATION_FORMS}`);
+  return parseDuration(text) ?? refuseParameter(name, `must be a duration: ${DURATION_FORMS}`);
 }
 
 const INTEGER = /^\d{1,16}$/;
@@ -38,7 +38,7 @@ export function integerOf(query: Query, name: string): number | undefined {
   const value = INTEGER.test(text) ? Number(text) : NaN;
   return Number.isSafeInteger(value)
     ? value
-    : refuseParameter(`${name} must be an integer from 0 to 2^53-1`);
+    : refuseParameter(name, 'must be an integer from 0 to 2^53-1');
 }
 
 export function revisionOf(query: Query, name: string): Revision | undefined {
@@ -48,7 +48,7 @@ export function revisionOf(query: Query, name: string): Revision | undefined {
 
 /** An empty `time`, as from a variable that is not set, would read the present. */
 export function refuseEmptyTime(): never {
-  return refuseParameter('time is empty: leave it out to read the present');
+  return refuseParameter('time', 'is empty: leave it out to read the present');
 }
 
 export function booleanOf(query: Query, name: string): boolean {
@@ -59,14 +59,14 @@ export function booleanOf(query: Query, name: string): boolean {
 export function parseBoolean(text: string, name: string): boolean {
   if (/^(false|0)$/i.test(text)) return false;
   if (/^(true|1)$/i.test(text)) return true;
-  return refuseParameter(`${name} must be true or false`);
+  return refuseParameter(name, 'must be true or false');
 }
 
 /** `tag=name=value`, repeatable; the value may hold further `=` signs. */
 export function tagsOf(query: Query): readonly Tag[] {
   const tags = query.getAll('tag').map((text) => {
     const equals = text.indexOf('=');
-    if (equals === -1) return refuseParameter('tag must be written as tag=name=value');
+    if (equals === -1) return refuseParameter('tag', 'must be written as tag=name=value');
     return { name: text.slice(0, equals), value: text.slice(equals + 1) };
   });
   return sortedTags(tags);
@@ -86,13 +86,13 @@ export function consistencyOf(query: Query, minRevision: Revision | undefined): 
       return { kind: text };
     case 'session':
       if (minRevision === undefined)
-        return refuseParameter('consistency=session needs min_revision');
+        return refuseParameter('consistency', 'is session, which needs min_revision');
       return { kind: 'session', minRevision, isRequested: true };
     default:
-      return refuseParameter('consistency must be linearizable, lease, session or eventual');
+      return refuseParameter('consistency', 'must be linearizable, lease, session or eventual');
   }
 }
 
-function refuseParameter(what: string): never {
-  throw new FailureException(failure('INVALID_ARGUMENT', `The query parameter ${what}.`));
+export function refuseParameter(field: string, fault: string): never {
+  refuse(phrase`The query parameter ${{ field }} ${fault}.`);
 }

@@ -33,29 +33,32 @@ export type Marks = readonly {
 
 type Fields = Readonly<Record<string, unknown>>;
 
+/** `text` continues a sentence after the path of the field. */
+type Fault = Readonly<{ field: string; text: string }>;
+
 /**
- * Checks a request as it was written, before any default is filled in. Returns the first fault as a
- * sentence that begins with the path of its field. Values of a wrong type are left to the decoder.
+ * Checks a request as it was written, before any default is filled in. Returns the first fault.
+ * Values of a wrong type are left to the decoder.
  */
-export function requestFault(marks: Marks, request: unknown): string | undefined {
+export function requestFault(marks: Marks, request: unknown): Fault | undefined {
   if (typeof request !== 'object' || request === null) return undefined;
   const { clear } = request as Fields;
   for (const { name, mark, members } of marks) {
     if (!Object.hasOwn(request, name) || (Array.isArray(clear) && clear.includes(name))) continue;
     const value = (request as Fields)[name];
     const fault = mark && valueFault(mark, value);
-    if (fault !== undefined) return `${name} ${fault}`;
+    if (fault !== undefined) return { field: name, text: fault };
     const innerFault = members && membersFault(members, value);
-    if (innerFault !== undefined) return name + innerFault;
+    if (innerFault !== undefined) return { ...innerFault, field: name + innerFault.field };
   }
   return undefined;
 }
 
-function membersFault(members: Marks, value: unknown): string | undefined {
+function membersFault(members: Marks, value: unknown): Fault | undefined {
   const items: readonly unknown[] = Array.isArray(value) ? value : [value];
   for (let at = 0; at < items.length; at++) {
     const fault = requestFault(members, items[at]);
-    if (fault !== undefined) return `${items === value ? `[${at}]` : ''}.${fault}`;
+    if (fault !== undefined) return { ...fault, field: `${items === value ? `[${at}]` : ''}.${fault.field}` };
   }
   return undefined;
 }

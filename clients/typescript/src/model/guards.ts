@@ -34,5 +34,5 @@ export function guard(check: Rule, remedy = 'give it a value'): Rule {
 /** Checks the marked fields of an API request, some of which would be dropped when it is encoded. */
 export function checkGuards(operation: string, request: unknown): void {
   const fault = requestFault(OPERATION_MARKS[operation] ?? [], request);
-  if (fault !== undefined) throw invalid(fault);
+  if (fault !== undefined) throw invalid(`${fault.field} ${fault.text}`);
 }

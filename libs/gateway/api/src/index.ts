@@ -5,7 +5,7 @@
 export { hasNames } from './defaults.ts';
 export type { Draft } from './draft.ts';
 export { writeEntryFields, writeEntryJson, writeKeyFields, writeKeyJson } from './entry-writers.ts';
-export { FieldError } from './field-error.ts';
+export { BodyError, FieldError } from './field-error.ts';
 export { declarationTexts } from './gen/comments.ts';
 export { fileDescriptors, standardDescriptors } from './gen/descriptors.ts';
 export type * from './gen/messages.ts';

@@ -1,4 +1,5 @@
 /** Applies the marks of a message's fields to a request. */
+import { aboutField } from '@kvstore/std';
 import { FieldError } from './field-error.ts';
 import { blankOf, requestFault } from './marks.ts';
 import type { MessageSchema } from './schema.ts';
@@ -8,7 +9,7 @@ type Fields = Readonly<Record<string, unknown>>;
 /** `sent` has only the fields that the client has named. Throws `FieldError`. */
 export function checkMarks({ marks }: MessageSchema, sent: unknown): void {
   const fault = requestFault(marks, sent);
-  if (fault !== undefined) throw new FieldError(`The field ${fault}.`);
+  if (fault !== undefined) throw new FieldError(aboutField(fault.field, fault.text));
 }
 
 /** The fields that the request's `clear` may list. */

@@ -16,7 +16,14 @@
  *   4. The memory of an answer is released when it is sent, however the call ends.
  */
 import { FieldError, operationOf } from '@kvstore/api';
-import { type Failure, failure, FailureException, isFailure, Limits } from '@kvstore/contract';
+import {
+  type Failure,
+  failure,
+  FailureException,
+  invalidRequest,
+  isFailure,
+  Limits,
+} from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { RequestCode } from '@kvstore/metrics';
 import { crashIfInvariant, type Instances, type Share } from '@kvstore/std';
@@ -248,7 +255,7 @@ export class Calls {
   /** Converts an exception for the client. Anything but a refusal is a bug, and is logged. */
   handleException(error: unknown, requestId: string, operation?: string): Failure {
     if (error instanceof FailureException) return error.failure;
-    if (error instanceof FieldError) return failure('INVALID_ARGUMENT', error.message);
+    if (error instanceof FieldError) return invalidRequest(error.sentence);
     crashIfInvariant(error);
     const fields = { operation, request_id: requestId, err: error };
     this.#parts.log.event('error', 'request failed', fields);

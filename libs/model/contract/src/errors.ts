@@ -2,7 +2,7 @@
  * The one table of public errors: code → HTTP, gRPC and GraphQL. Every protocol handler maps
  * through it and the reference page is generated from it.
  */
-import { assert } from '@kvstore/std';
+import { assert, fieldsIn, type Phrase, spell } from '@kvstore/std';
 import type { ConditionReason } from './condition-reasons.ts';
 
 interface ErrorRow {
@@ -268,6 +268,8 @@ export interface Failure {
   readonly code: ErrorCode;
   /** One sentence that says exactly what was wrong with this request. */
   readonly detail: string;
+  /** `detail` with the request's fields as data, for a protocol that has its own names for them. */
+  readonly sentence?: Phrase;
   /** Replaces `detail` for a caller who may read the cluster's status. No other caller may see it. */
   readonly operatorDetail?: string;
   readonly retryAfterMs?: number;
@@ -287,19 +289,31 @@ type FailureOptions = Pick<Failure, 'retryAfterMs' | 'extra' | 'http' | 'retryab
 /** CONDITION_FAILED needs a reason, so it is made by `conditionFailed`. */
 export function failure(
   code: Exclude<ErrorCode, 'CONDITION_FAILED'>,
-  detail: string,
+  detail: Phrase,
   more: FailureOptions = {},
 ): Failure {
-  return { kind: 'failure', code, detail, ...more };
+  return { kind: 'failure', code, ...wording(detail), ...more };
 }
 
 export function conditionFailed(
   reason: ConditionReason,
-  detail: string,
+  detail: Phrase,
   more: FailureOptions = {},
 ): Failure {
   const extra = { ...more.extra, reason };
-  return { kind: 'failure', code: 'CONDITION_FAILED', detail, ...more, extra };
+  return { kind: 'failure', code: 'CONDITION_FAILED', ...wording(detail), ...more, extra };
+}
+
+/** The member `field` of the problem is the first field that `sentence` names. */
+export function invalidRequest(sentence: Phrase): Failure {
+  const [field] = fieldsIn(sentence);
+  return failure('INVALID_ARGUMENT', sentence, field === undefined ? {} : { extra: { field } });
+}
+
+function wording(sentence: Phrase): Pick<Failure, 'detail' | 'sentence'> {
+  return typeof sentence === 'string'
+    ? { detail: sentence }
+    : { detail: spell(sentence), sentence };
 }
 
 /** Tells a `Failure` from any other answer, including one that has a `code` of its own. */
@@ -330,6 +344,6 @@ export function orThrow<Answer extends object | undefined>(
 }
 
 /** Refuses a request as INVALID_ARGUMENT. */
-export function refuse(detail: string): never {
-  throw new FailureException(failure('INVALID_ARGUMENT', detail));
+export function refuse(detail: Phrase): never {
+  throw new FailureException(invalidRequest(detail));
 }

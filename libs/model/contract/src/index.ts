@@ -124,6 +124,7 @@ export {
   failure,
   FailureException,
   GrpcStatus,
+  invalidRequest,
   isFailure,
   orThrow,
   refuse,

@@ -69,6 +69,8 @@ export { nearestCommand } from './nearest-command.ts';
 export { Semaphore } from './semaphore.ts';
 export { ApplyProgress } from './apply-progress.ts';
 export { SharedCount } from './shared-count.ts';
+export { aboutField, fieldsIn, type Phrase, phrase, spell } from './phrase.ts';
+export { plural } from './plural.ts';
 export { sizeText } from './size-text.ts';
 export { columnWidths, textTable } from './text-table.ts';
 export {

@@ -1,8 +1,15 @@
 /** Commands that take the request of an operation as JSON. */
 import { type Arguments, conflictingOptionsError, UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
-import { nearestName } from '@kvstore/std';
-import { decodeJson, FieldError, type MessageSchema, operationOf, streamOf } from '@kvstore/api';
+import { nearestName, spell } from '@kvstore/std';
+import {
+  BodyError,
+  decodeJson,
+  FieldError,
+  type MessageSchema,
+  operationOf,
+  streamOf,
+} from '@kvstore/api';
 import type { KvClient, WatchOptions } from '@kvstore/client';
 import {
   type ClientCommand,
@@ -117,7 +124,8 @@ function checkRequest(name: ApiOperation, request: object, given: Arguments): vo
     decodeJson(schema as MessageSchema, request);
   } catch (error) {
     if (!(error instanceof FieldError)) throw error;
-    throw new UsageError(error.message.replace(/^The body/, 'the request'));
+    const isAboutBody = error instanceof BodyError;
+    throw new UsageError(isAboutBody ? `the request ${spell(error.fault)}` : error.message);
   }
 }
 

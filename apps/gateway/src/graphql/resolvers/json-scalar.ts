@@ -130,7 +130,7 @@ export function parseOuterLevel(value: unknown): unknown {
   try {
     return value instanceof JsonSource ? value.open() : value;
   } catch (error) {
-    if (error instanceof FieldError) refuse(error.message);
+    if (error instanceof FieldError) refuse(error.sentence);
     throw error;
   }
 }

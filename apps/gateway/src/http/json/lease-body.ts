@@ -1,12 +1,12 @@
 /** The JSON body for a lease: `ttl` is a duration such as "30s", or a number of seconds. */
-import { FieldError } from '@kvstore/api';
-import { parseDuration } from '@kvstore/std';
+import { BodyError, FieldError } from '@kvstore/api';
+import { parseDuration, phrase } from '@kvstore/std';
 
 export function leaseBody(body: unknown): unknown {
   if (typeof body !== 'object' || body === null || !Object.hasOwn(body, 'ttl')) return body;
   const { ttl, ...others } = body as Readonly<Record<string, unknown>>;
   if (Object.hasOwn(others, 'ttl_seconds')) {
-    throw new FieldError('The body has both ttl and ttl_seconds: set only one.');
+    throw new BodyError('has both ttl and ttl_seconds: set only one');
   }
   return { ...others, ttl_seconds: typeof ttl === 'string' ? secondsOf(ttl) : ttl };
 }
@@ -14,5 +14,7 @@ export function leaseBody(body: unknown): unknown {
 function secondsOf(text: string): number {
   const seconds = (parseDuration(text) ?? NaN) / 1_000;
   if (Number.isInteger(seconds)) return seconds;
-  throw new FieldError('The ttl must be a duration of whole seconds, such as 30s or 1h30m.');
+  throw new FieldError(
+    phrase`The {ttl} must be a duration of whole seconds, such as 30s or 1h30m.`,
+  );
 }

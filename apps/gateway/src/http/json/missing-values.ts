@@ -2,7 +2,7 @@
  * Refuses writes whose JSON lacks a value. A decoded message cannot tell that apart from an empty
  * value, which would empty a key.
  */
-import { FieldError } from '@kvstore/api';
+import { BodyError } from '@kvstore/api';
 
 interface Item {
   readonly type?: string;
@@ -23,10 +23,10 @@ export function checkOperands(body: WriteLists): void {
       if (operand !== undefined || 'json' in item || item.delete === true) return;
       // The entries of a batch have no type.
       const type = item.type?.toLowerCase() ?? 'put';
-      if (type === 'add') throw new FieldError(`The body needs ${list}[${at}].by, an integer.`);
+      if (type === 'add') throw new BodyError(`needs ${list}[${at}].by, an integer`);
       if (type !== 'put') return;
-      throw new FieldError(
-        `The body needs ${list}[${at}].value or json. For an empty value, write "value": "".`,
+      throw new BodyError(
+        `needs ${list}[${at}].value or json. For an empty value, write "value": ""`,
       );
     });
   }

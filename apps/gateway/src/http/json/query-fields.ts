@@ -14,9 +14,9 @@ import {
   requestFault,
   type Route,
 } from '@kvstore/api';
-import { failure, FailureException, refuse } from '@kvstore/contract';
+import { refuse } from '@kvstore/contract';
 import { parseDuration } from '@kvstore/std';
-import { parseBoolean, refuseEmptyTime } from '../parameters.ts';
+import { parseBoolean, refuseEmptyTime, refuseParameter } from '../parameters.ts';
 import type { ParameterTable, Query } from '../query.ts';
 import { takesValueForm } from './value-form.ts';
 
@@ -72,7 +72,7 @@ export function queryFields(request: MessageSchema, route: Route): QueryFields {
         if (query.get(name) !== undefined) given[field.name] = valueOf(query, name, field);
       }
       const fault = requestFault(request.marks, given);
-      return fault === undefined ? given : refuse(`The query parameter ${fault}.`);
+      return fault === undefined ? given : refuseParameter(fault.field, fault.text);
     },
   };
 }
@@ -102,7 +102,7 @@ function parseScalar(text: string, name: string, field: FieldSchema): unknown {
   if (name === 'time' && text === '') refuseEmptyTime();
   if (type === 'text') return text;
   if (typeof type === 'object' && type.is === 'enum') {
-    return enumValue(type, text) ?? refuseParameter(name, enumChoices(type));
+    return enumValue(type, text) ?? refuseParameter(name, `must be ${enumChoices(type)}`);
   }
   if (type === 'bool') return parseBoolean(text, name);
   // The names differ only for a duration, whose parameter omits the suffix `_seconds`.
@@ -111,9 +111,9 @@ function parseScalar(text: string, name: string, field: FieldSchema): unknown {
   // type.
   const { max, shown } = numberRange(type as 'uint64');
   const pattern = type === 'double' ? DECIMAL : INTEGER;
-  if (!pattern.test(text)) return refuseParameter(name, shown);
+  if (!pattern.test(text)) return refuseParameter(name, `must be ${shown}`);
   const value = Number(text);
-  return Math.abs(value) <= max ? value : refuseParameter(name, shown);
+  return Math.abs(value) <= max ? value : refuseParameter(name, `must be ${shown}`);
 }
 
 /** Parses a duration into seconds. `none` becomes 0, as the request message expects. */
@@ -121,17 +121,14 @@ function parseSeconds(text: string, name: string): number {
   if (text === 'none') return 0;
   const seconds = (parseDuration(text) ?? NaN) / 1_000;
   if (Number.isInteger(seconds) && seconds > 0) return seconds;
-  return refuseParameter(name, 'none, or a duration of whole seconds, such as 30s or 1h30m');
+  return refuseParameter(
+    name,
+    'must be none, or a duration of whole seconds, such as 30s or 1h30m',
+  );
 }
 
 function refuseMissing(name: string, type: FieldSchema['type']): never {
   const what = type === 'int64' ? ': none, or a duration such as 30m' : '';
   const detail = `The query parameter ${name} is missing${what}.`;
-  throw new FailureException(failure('INVALID_ARGUMENT', detail));
-}
-
-function refuseParameter(name: string, what: string): never {
-  throw new FailureException(
-    failure('INVALID_ARGUMENT', `The query parameter ${name} must be ${what}.`),
-  );
+  refuse(detail);
 }

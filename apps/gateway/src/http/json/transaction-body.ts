@@ -4,7 +4,7 @@
  * the operand of a comparison, whatever its type. Throws `FieldError` for invalid input, such as a
  * field given both inside and outside `transaction`.
  */
-import { FieldError, storedJson } from '@kvstore/api';
+import { BodyError, storedJson } from '@kvstore/api';
 import { isJsonNumber, refuseOrderByDigits } from '../../compared-operand.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -27,9 +27,7 @@ export function transactionBody(body: unknown): unknown {
 function flattenTransaction({ transaction: _, ...others }: Fields, transaction: Fields): Fields {
   const duplicate = Object.keys(transaction).find((name) => Object.hasOwn(others, name));
   if (duplicate === undefined) return { ...others, ...transaction };
-  throw new FieldError(
-    `The body has ${duplicate.slice(0, 64)} both in transaction and at the top level.`,
-  );
+  throw new BodyError(`has ${duplicate.slice(0, 64)} both in transaction and at the top level`);
 }
 
 /** Rejects a namespace on an individual item, with a clearer message than the generic unknown-field error. */
@@ -39,8 +37,8 @@ function checkNamespaces(body: Fields): void {
     if (!Array.isArray(items)) continue;
     const index = items.findIndex((item) => isObject(item) && Object.hasOwn(item, 'namespace'));
     if (index === -1) continue;
-    throw new FieldError(
-      `The body has a namespace in ${name}[${index}]: a transaction uses a single namespace, which must be set at the same level as ${name}.`,
+    throw new BodyError(
+      `has a namespace in ${name}[${index}]: a transaction uses a single namespace, which must be set at the same level as ${name}`,
     );
   }
 }
@@ -82,8 +80,8 @@ function digitsOf(value: number, index: number): string {
     (Number(value.toPrecision(EXACT_DIGITS)) === value && Math.abs(value) < Number.MAX_SAFE_INTEGER)
   )
     return String(value);
-  throw new FieldError(
-    `The body has more than ${EXACT_DIGITS} digits in compare[${index}].value: give that number in json.`,
+  throw new BodyError(
+    `has more than ${EXACT_DIGITS} digits in compare[${index}].value: give that number in json`,
   );
 }
 
@@ -91,7 +89,7 @@ function parseRelation(op: unknown, index: number): unknown {
   const text = typeof op === 'string' ? op.toLowerCase() : '';
   if (Object.hasOwn(RELATIONS, text)) return RELATIONS[text];
   if (Object.values(RELATIONS).includes(text)) return text;
-  throw new FieldError(`The body needs compare[${index}].op, ${OPERATOR_CHOICES}.`);
+  throw new BodyError(`needs compare[${index}].op, ${OPERATOR_CHOICES}`);
 }
 
 function isObject(value: unknown): value is Fields {

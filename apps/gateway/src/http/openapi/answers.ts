@@ -68,6 +68,7 @@ export const PROBLEM: Schema = {
     detail: { type: 'string', description: 'An explanation of why this request failed.' },
     code: { type: 'string', enum: ErrorCodes, description: codeTable },
     request_id: text,
+    field: { type: 'string', description: 'The path of the field that was refused.' },
     index: {
       type: 'string',
       description: 'The name of the index that caused a `UNIQUE_VIOLATION`.',

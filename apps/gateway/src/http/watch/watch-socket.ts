@@ -5,10 +5,11 @@
  * An `error` with an id means that this watch has ended or never began. An `error` without an id
  * reports an invalid message, and ends no watch.
  */
-import { decodeJson, FieldError, parseJson, streamOf } from '@kvstore/api';
-import { type Failure, failure, FailureException, refuse } from '@kvstore/contract';
+import { BodyError, decodeJson, parseJson, streamOf } from '@kvstore/api';
+import { type Failure, failure, FailureException, invalidRequest, refuse } from '@kvstore/contract';
 import { problemOf } from '@kvstore/nest-kit';
 import type { Service } from '@kvstore/service';
+import { phrase } from '@kvstore/std';
 import { valueFormOf } from '../json/value-form.ts';
 import type { OpenSocket, SocketHandler } from '../websocket/open-socket.ts';
 import { Subscription, type SubscriptionId } from './subscription.ts';
@@ -114,10 +115,8 @@ export class WatchSocket implements SocketHandler {
   }
 
   #failureOf(error: unknown): Failure {
-    const why = this.#service.calls.handleException(error, this.#socket.requestId);
-    if (!(error instanceof FieldError)) return why;
-    // The JSON decoder words its errors for HTTP requests.
-    return { ...why, detail: why.detail.replace('The body', 'The message') };
+    if (error instanceof BodyError) return invalidRequest(phrase`The message ${error.fault}.`);
+    return this.#service.calls.handleException(error, this.#socket.requestId);
   }
 }
 

@@ -167,7 +167,7 @@ export const list: OperationCases = {
         ask: (before) => ({ keys_only: true, every: 3, cursor: CURSOR(before) }),
         reply: 'CURSOR_INVALID',
       },
-      { ask: { every: 2 }, reply: 'INVALID_ARGUMENT', says: /keys_only|selecting only id/ },
+      { ask: { every: 2 }, reply: 'INVALID_ARGUMENT', says: /keys_only|a selection of only id/ },
       { ask: { every: 2, count_only: true }, reply: 'INVALID_ARGUMENT' },
       { ask: { keys_only: true, every: 2, delimiter: '/' }, reply: 'INVALID_ARGUMENT' },
     ],

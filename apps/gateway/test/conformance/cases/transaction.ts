@@ -212,7 +212,7 @@ export const transaction: OperationCases = {
           [{ type: 'ADD', key: 'a', by: 1, lease: 60 }, /ADD does not accept.*takes by/],
           [{ type: 'ADD', key: 'a', by: 1, tags: { x: 'y' } }, /has tags/],
           [{ type: 'DELETE', key: 'a', by: 1 }, /takes only a key/],
-          [{ type: 'GET', key: 'a', content_type: 'text/plain' }, /has content_type/],
+          [{ type: 'GET', key: 'a', content_type: 'text/plain' }, /has content(_t|T)ype/],
           [put('a', 'v', { by: 1 }), /has by, which PUT does not accept/],
           [put('a', 'v', { conditions: [{}] }), /operations\[1\].* (an empty condition|is empty)/],
         ] as const
@@ -244,7 +244,7 @@ export const transaction: OperationCases = {
       { put: 'app/a' },
       { ask: ifUnchanged(2, 2), ...MISMATCH, says: /at revision 5, after 2/ },
       { delete: 'app/b' },
-      { ask: ifUnchanged(5, 2), ...MISMATCH, says: /has 1 keys, not 2/ },
+      { ask: ifUnchanged(5, 2), ...MISMATCH, says: /has 1 key, not 2/ },
       { ask: ifUnchanged(99, 1), ...MISMATCH, says: /the store is at 6/ },
       {
         ask: {

@@ -25,7 +25,7 @@ import {
   valueAt,
 } from '@kvstore/service';
 import { RangeItemCursor, type RangeResult } from '@kvstore/state-machine';
-import { Field, struct } from '@kvstore/std';
+import { Field, phrase, struct } from '@kvstore/std';
 
 type Reason = Unreadable | 'no_field' | 'not_a_number' | 'no_group';
 
@@ -41,7 +41,7 @@ export const aggregate: Handler<'Aggregate'> = async (request, context) => {
   const query = entriesQuery(request);
   // A cursor is valid only for a request with these same parameters.
   const cursorScope = ['aggregate', query.namespace, prefix, field, groupBy, revision];
-  const scan = new Scan(request, context, 'raise it, or set paged and follow next_cursor');
+  const scan = new Scan(request, context, phrase`raise it, or set paged and follow {next_cursor}`);
   // A paged request returns a cursor when its deadline is near (`isNearDeadline`).
   const shouldEndPage = (): boolean => request.paged && scan.isNearDeadline;
   // `at` is the state that all slices read, and `resumeAt` is the key at which the next one begins.
@@ -114,7 +114,9 @@ class Totals {
     let group = this.#groups.get(name);
     if (group !== undefined) return group;
     if (this.#groups.size === GROUPS_MAX) {
-      refuse(`There are more than ${GROUPS_MAX} groups: use a longer prefix, or another group_by.`);
+      refuse(
+        phrase`There are more than ${GROUPS_MAX} groups: use a longer prefix, or another {group_by}.`,
+      );
     }
     group = new Statistics();
     this.#groups.set(name, group);

@@ -22,7 +22,7 @@ import {
   validatedNamespace,
 } from '@kvstore/service';
 import type { UsageGroup, UsageQuery, UsageResult } from '@kvstore/state-machine';
-import { checked, equalBytes, Field, struct } from '@kvstore/std';
+import { checked, equalBytes, Field, phrase, struct } from '@kvstore/std';
 
 const GROUPS_DEFAULT = 100;
 const GROUPS_MAX = 1_000;
@@ -63,7 +63,7 @@ export const usage: Handler<'Usage'> = async (request, context) => {
   const query = queryOf(request);
   const cursorScope = ['usage', query.namespace, prefix, delimiter, request.revision];
   // The string is the advice in the error message if the scan exceeds its timeout.
-  const scan = new Scan(request, context, 'raise it, or set paged and follow next_cursor');
+  const scan = new Scan(request, context, phrase`raise it, or set paged and follow {next_cursor}`);
   const start = cursor === '' ? undefined : decodeCursor(cursor, cursorScope, POSITION.decode);
   // A paged request returns a cursor when its deadline is near (`isNearDeadline`).
   const shouldEndPage = (): boolean => request.paged && scan.isNearDeadline;

@@ -1,11 +1,10 @@
 /** Helpers shared by the handlers of the change feed and of sinks. They throw `FailureException`. */
 import { Definitions, LINEARIZABLE } from '@kvstore/cluster-client';
-import { failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
+import { failure, FailureException, isFailure, orThrow, refuse } from '@kvstore/contract';
 import {
   requireStoreId,
   validatedNamespace,
   type OperationContext,
-  refuseField,
   TimeLeft,
   watchBoundOf,
 } from '@kvstore/service';
@@ -119,10 +118,7 @@ export function rangeOf(request: { only_namespace: string; prefix: string }): Fe
 
 /** Validates the name of a sink, which has the same syntax as a node id. */
 export function validatedSinkName(name: string): string {
-  // `refuseField` puts "The field" before the text.
-  return isNodeId(name)
-    ? name
-    : refuseField('with the name of a sink must match [a-z0-9][a-z0-9-]{0,31}');
+  return isNodeId(name) ? name : refuse('The name of a sink must match [a-z0-9][a-z0-9-]{0,31}.');
 }
 
 export function throwSinkNotFound(name: string): never {

@@ -129,14 +129,15 @@ function specOf({ prefix, fields, unique }: RequestOf<'IndexAdd'>): IndexSpec {
   const specProblem = whyIndexSpecIsInvalid(spec);
   return specProblem === undefined
     ? spec
-    : refuseField(`fields or prefix is invalid: ${specProblem}`);
+    : refuseField('fields', `or prefix is invalid: ${specProblem}`);
 }
 
 function fieldOf(text: string): IndexField {
   const field = parseField(text);
   if (field !== undefined) return field;
   return refuseField(
-    `fields has ${JSON.stringify(text.slice(0, 64))}: expected /name, number:/name, boolean:/name, tag:name or create_revision. Prefix a path with each: to index the elements of an array, or with nocase: to ignore case`,
+    'fields',
+    `has ${JSON.stringify(text.slice(0, 64))}: expected /name, number:/name, boolean:/name, tag:name or create_revision. Prefix a path with each: to index the elements of an array, or with nocase: to ignore case`,
   );
 }
 

@@ -39,7 +39,7 @@ import {
   type IndexSpec,
   type RangeResult,
 } from '@kvstore/state-machine';
-import { assertNever } from '@kvstore/std';
+import { assertNever, phrase } from '@kvstore/std';
 import { positionOf } from './index-cursor.ts';
 import { IndexPage } from './index-page.ts';
 
@@ -156,7 +156,7 @@ export function prefixOf(request: { readonly prefix: string }): Uint8Array | und
 export function validatedIndexName(name: string, field = 'name'): string {
   // Index names follow the same rule as namespaces.
   const isValid = checkNamespace(name) === undefined;
-  return isValid ? name : refuseField(`${field} must match [a-z0-9][a-z0-9._-]{0,62}`);
+  return isValid ? name : refuseField(field, 'must match [a-z0-9][a-z0-9._-]{0,62}');
 }
 
 export function indexNotFound({
@@ -202,9 +202,10 @@ export function checkValues({
   from,
   to,
 }: Pick<RequestOf<'IndexQuery'>, 'eq' | 'from' | 'to'>): void {
-  if (eq.length > FIELDS_MAX) refuseField('eq has more values than any index has fields');
-  if ([...eq, from, to].some((text) => text.length > Limits.keyBytesMax)) {
-    refuseField('eq, from or to is longer than 256 bytes');
+  if (eq.length > FIELDS_MAX) refuseField('eq', 'has more values than any index has fields');
+  for (const [field, texts] of Object.entries({ eq, from: [from], to: [to] })) {
+    if (texts.some((text) => text.length > Limits.keyBytesMax))
+      refuseField(field, 'is longer than 256 bytes');
   }
 }
 
@@ -217,7 +218,10 @@ function queryOf(request: RequestOf<'IndexQuery'>): IndexQuery {
   checkValues(request);
   const hasPageOptions = request.keys_only || request.cursor !== '' || request.limit > 0;
   if (request.count_only && hasPageOptions) {
-    refuseField('count_only counts all matches: leave out keys_only, cursor and limit');
+    refuseField(
+      'count_only',
+      phrase`counts all matches: leave out {keys_only}, {cursor} and {limit}`,
+    );
   }
   const at = requestedReadPoint(request);
   return {

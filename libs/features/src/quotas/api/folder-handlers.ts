@@ -58,7 +58,7 @@ export const folderQuotaHandlers: Pick<Handlers, Operation> = {
     const id = idOf(request);
     // Permissions are written with these, and a quota for such a literal prefix would limit nobody.
     if (/\*|\$\{/.test(id.name))
-      refuseField('prefix takes no * or ${claim}: to limit each users/NAME/, set it to users/');
+      refuseField('prefix', 'takes no * or ${claim}: to limit each users/NAME/, set it to users/');
     const time = new TimeLeft(context.timeoutMs);
     const limits = await changeLimits(id, request, time, context);
     if (limits === undefined) {
@@ -91,17 +91,20 @@ export const folderQuotaHandlers: Pick<Handlers, Operation> = {
 function idOf(request: RequestOf<'FolderQuotaDelete'>): DefinitionId {
   const { prefix } = request;
   if (!prefix.endsWith('/') || utf8Length(prefix) > PREFIX_BYTES_MAX) {
-    refuseField(`prefix must end with /, as in users/, and have at most ${PREFIX_BYTES_MAX} bytes`);
+    refuseField(
+      'prefix',
+      `must end with /, as in users/, and have at most ${PREFIX_BYTES_MAX} bytes`,
+    );
   }
   return folderQuotaId(validatedNamespace(request), prefix);
 }
 
 function folderPrefixOf({ prefix, folder }: RequestOf<'FolderQuotaGet'>): Uint8Array {
   if (folder.includes('/')) {
-    refuseField(`folder is a name without /: for the keys below ${prefix}ann/, pass ann`);
+    refuseField('folder', `is a name without /: for the keys below ${prefix}ann/, pass ann`);
   }
   const bytes = encodeUtf8(`${prefix}${folder}/`);
-  return isKey(bytes) ? bytes : refuseField('folder is too long for any key');
+  return isKey(bytes) ? bytes : refuseField('folder', 'is too long for any key');
 }
 
 function isCounting(found: FoundDefinition): boolean {

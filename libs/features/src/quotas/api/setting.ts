@@ -57,7 +57,7 @@ export async function changeLimits(
 function changesOf(request: RequestOf<'QuotaSet'>): Partial<QuotaLimits> {
   const changes = namedChanges('QuotaSet', request);
   if (Object.keys(changes).length === 0) {
-    refuseField('keys or bytes is required: to remove a limit, list it in clear');
+    refuseField('keys', 'or bytes is required: to remove a limit, list it in clear');
   }
   for (const name of ['keys', 'bytes'] as const) checkedCount(changes[name] ?? 0, name);
   return changes;

@@ -56,7 +56,7 @@ export const read: Handler<'ActiveRead'> = async (request, context) => {
   await new SinkRequest(context).authorizeAndReadRevision(range);
   // Validate the format of the cluster id by reusing the check for hold names, which embed such an
   // id. (A hold is a sink that retains history for another region.)
-  if (!isHoldName(holdName(request.cluster))) refuseField('cluster is not the id of a cluster');
+  if (!isHoldName(holdName(request.cluster))) refuseField('cluster', 'is not the id of a cluster');
   const pageMemory = new PageReservation(context.memory, context.timeoutMs);
   const page = await readActivePage(context.gateway.client, { ...request, ...range }, pageMemory);
   // Check access again: the read may have waited, and the access rules may have changed meanwhile.

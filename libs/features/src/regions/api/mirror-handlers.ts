@@ -83,9 +83,9 @@ export const promoteStore: Handler<'MirrorPromote'> = async (request, context) =
   const { force, incomplete, skip_sinks: skipsSinks } = request;
   const { client, gateway, timeoutMs } = context;
   orThrow(await client.refusalOfClusterWrite(timeoutMs));
-  if (incomplete && !force) refuseField('incomplete needs force');
+  if (incomplete && !force) refuseField('incomplete', 'needs force');
   if (skipsSinks && force)
-    refuseField('skip_sinks has no effect with force, which does not wait for sinks');
+    refuseField('skip_sinks', 'has no effect with force, which does not wait for sinks');
   const { failover } = regionOf(context);
   const options = { skipsSinks, timeoutMs };
   if (request.dry_run) {
@@ -158,7 +158,7 @@ export const read: Handler<'MirrorRead'> = async (request, context) => {
     await sinkRequest.authorizeHistory(range, parsePosition(request.position).revision);
   // A hold is the sink that retains history for a standby. Its name embeds the standby's cluster
   // id, so checking the name validates the id's format.
-  if (!isHoldName(holdName(request.mirror))) refuseField('mirror is not the id of a cluster');
+  if (!isHoldName(holdName(request.mirror))) refuseField('mirror', 'is not the id of a cluster');
   // With automatic failover, a primary serves only while it holds a lease. Without the lease, the
   // other region may have taken over, and this store's keys may be stale. So edges are refused,
   // because they would treat those keys as current.

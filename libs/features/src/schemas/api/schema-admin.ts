@@ -61,7 +61,7 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
   checkLiteralPrefix(id.name);
   const requestedRule = COMPATIBILITIES.find((each) => each === request.compatibility);
   if (requestedRule === undefined && request.compatibility !== '') {
-    refuseField(`compatibility must be one of ${COMPATIBILITIES.join(', ')}`);
+    refuseField('compatibility', `must be one of ${COMPATIBILITIES.join(', ')}`);
   }
   for (let attempt = 1; ; attempt++) {
     // `open` loads the gateway's schema validation on first use. Here it serves only to list the
@@ -165,7 +165,7 @@ export function requestedSchemaId(request: {
   readonly prefix: string;
 }): DefinitionId {
   if (Buffer.byteLength(request.prefix) > PREFIX_BYTES_MAX) {
-    refuseField(`prefix has more than ${PREFIX_BYTES_MAX} bytes, the limit for a schema`);
+    refuseField('prefix', `has more than ${PREFIX_BYTES_MAX} bytes, the limit for a schema`);
   }
   return schemaId(validatedNamespace(request), request.prefix);
 }

@@ -25,6 +25,7 @@ import {
   TimeLeft,
 } from '@kvstore/service';
 import type { Operation } from '@kvstore/state-machine';
+import { phrase } from '@kvstore/std';
 import { blockKey, HOUR_MS, seriesKeyPrefix, spanOf, TIME_END_MS } from './block-key.ts';
 import { BLOCK_CONTENT_TYPE, encodeBlock, type Sample, uniqueSalt } from './block.ts';
 import { checkCreatorAppend } from './creator-check.ts';
@@ -44,7 +45,8 @@ export const append: Handler<'SeriesAppend'> = async (request, context) => {
   const warning = checkForSeconds(samples.map((sample) => sample.time_ms));
   if (retention < 0 || retention * 1_000 > Limits.ttlMsMax) {
     refuseField(
-      `retention_seconds is ${retention}: it must be at most 100 years, or 0 for no limit`,
+      'retention_seconds',
+      `is ${retention}: it must be at most 100 years, or 0 for no limit`,
     );
   }
   const hours = new Set(samples.map(({ time_ms: time }) => Math.floor(time / HOUR_MS)));
@@ -98,17 +100,17 @@ export const append: Handler<'SeriesAppend'> = async (request, context) => {
 function checkSamples(samples: readonly Sample[]): void {
   const { seriesSamplesMax: max } = Limits;
   if (samples.length === 0 || samples.length > max) {
-    refuseField(`samples has ${samples.length} items: an append must have 1 to ${max}`);
+    refuseField('samples', `has ${samples.length} items: an append must have 1 to ${max}`);
   }
   const at = samples.findIndex(({ time_ms: time }) => time === 0 || time >= TIME_END_MS);
   if (at < 0) return;
   const form = 'milliseconds since 1970, above 0 and before the year 10000';
-  refuseField(`samples[${at}].time_ms is ${samples[at]?.time_ms}: expected ${form}`);
+  refuseField(`samples[${at}].time_ms`, `is ${samples[at]?.time_ms}: expected ${form}`);
 }
 
 function checkDistinct(samples: readonly Sample[]): void {
   if (new Set(samples.map(({ time_ms: time }) => time)).size === samples.length) return;
-  refuse('Two samples with keep_others have the same time: send them in separate appends.');
+  refuse(phrase`Two samples with {keep_others} have the same time: send them in separate appends.`);
 }
 
 /** Groups samples by hour, in ascending order. Among samples with the same time, the last one wins. */

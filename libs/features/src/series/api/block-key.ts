@@ -43,10 +43,10 @@ interface Span {
 export function seriesKeyPrefix(name: string): string {
   const bytes = Buffer.byteLength(name);
   if (bytes === 0 || bytes > NAME_BYTES_MAX) {
-    refuseField(`name has ${bytes} bytes: a series name must have 1 to ${NAME_BYTES_MAX}`);
+    refuseField('name', `has ${bytes} bytes: a series name must have 1 to ${NAME_BYTES_MAX}`);
   }
   if (`${name}/`.includes(SAMPLES_SEPARATOR))
-    refuseField(`name has ${SAMPLES_SEPARATOR.slice(0, -1)}, which is reserved`);
+    refuseField('name', `has ${SAMPLES_SEPARATOR.slice(0, -1)}, which is reserved`);
   return name + SAMPLES_SEPARATOR;
 }
 

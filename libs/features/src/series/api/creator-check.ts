@@ -9,6 +9,7 @@ import { isoTime } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, FailureException, orThrow } from '@kvstore/contract';
 import { entriesQuery, type OperationContext, Scan } from '@kvstore/service';
+import { type Phrase, phrase } from '@kvstore/std';
 import { seriesKeyPrefix, spanOf } from './block-key.ts';
 import { BlockScan, LINEARIZABLE_FIELDS } from './block-scan.ts';
 import type { Sample } from './block.ts';
@@ -38,7 +39,7 @@ export async function checkCreatorAppend(
 ): Promise<void> {
   const obstacle = await findObstacle(append, context);
   if (obstacle === undefined || (await isRepeated(append, context))) return;
-  const detail = `Nothing was changed: ${context.principal} has only kvstore:create for the series ${JSON.stringify(append.name)}, which ${obstacle}.`;
+  const detail = phrase`Nothing was changed: ${context.principal} has only kvstore:create for the series ${JSON.stringify(append.name)}, which ${obstacle}.`;
   throw new FailureException(failure('PERMISSION_DENIED', detail));
 }
 
@@ -46,7 +47,7 @@ export async function checkCreatorAppend(
 async function findObstacle(
   { namespace, name, hours, replacing }: CreatorAppend,
   context: OperationContext,
-): Promise<string | undefined> {
+): Promise<Phrase | undefined> {
   const prefix = seriesKeyPrefix(name);
   const unguarded = { ...context, client: context.gateway.client };
   const scan = new BlockScan(
@@ -65,7 +66,7 @@ async function findObstacle(
         while (replacingTimes.size > 0 && nextSample(block)) {
           const { time } = block.samples;
           if (replacingTimes.has(time))
-            return `has a sample at ${isoTime(time)}. Use another time, or set keep_others`;
+            return phrase`has a sample at ${isoTime(time)}. Use another time, or set {keep_others}`;
         }
       }
       scan.reportHeldBytes(0);

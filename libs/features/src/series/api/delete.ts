@@ -88,15 +88,16 @@ export const deleteSamples: Handler<'SeriesDelete'> = async (request, context) =
  */
 function checkBounds(request: RangeFields): void {
   if (request.from === undefined && request.to === undefined) {
-    refuseField('from or to is required: from=0 deletes all samples');
+    refuseField('from', 'or to is required: from=0 deletes all samples');
   }
   for (const field of ['from', 'to'] as const) {
     const text = request[field];
     if (text === undefined) continue;
-    if (text === '') refuseField(`${field} is empty: specify a time, or omit it for an open range`);
+    if (text === '') refuseField(field, 'is empty: specify a time, or omit it for an open range');
     if (/^\d+$/.test(text) && !PLAUSIBLE_MILLISECONDS.test(text) && !parseTime(text)) {
       refuseField(
-        `${field} is ${text.slice(0, 32)}, which may be seconds or a date: write milliseconds since 1970 with 13 digits, or a time in ISO 8601`,
+        field,
+        `is ${text.slice(0, 32)}, which may be seconds or a date: write milliseconds since 1970 with 13 digits, or a time in ISO 8601`,
       );
     }
   }

@@ -109,11 +109,11 @@ function bucketingOf({ step, aggregate }: SeriesGetRequest): Bucketing {
   if (step === '') {
     return given === undefined
       ? { stepMs: 0, aggregate: 'LAST' }
-      : refuseField('aggregate needs a step');
+      : refuseField('aggregate', 'needs a step');
   }
   const stepMs =
     parseDuration(step) ||
-    refuseField('step must be a duration from 1ms to 2^53 ms, such as 5m or 1h30m');
+    refuseField('step', 'must be a duration from 1ms to 2^53 ms, such as 5m or 1h30m');
   return { stepMs, aggregate: given ?? 'AVG' };
 }
 

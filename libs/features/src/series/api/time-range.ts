@@ -17,7 +17,7 @@ export interface TimeRange {
 /** Throws `FailureException`. */
 export function rangeOf(request: RangeFields): TimeRange {
   const [from, to] = [boundOf(request, 'from') ?? 0, boundOf(request, 'to') ?? TIME_END_MS];
-  return from < to ? { from, to } : refuseField('from must be before to');
+  return from < to ? { from, to } : refuseField('from', 'must be before to');
 }
 
 function boundOf(request: RangeFields, field: 'from' | 'to'): number | undefined {
@@ -27,6 +27,7 @@ function boundOf(request: RangeFields, field: 'from' | 'to'): number | undefined
   const time = /^\d+$/.test(text) ? (parseTime(text) ?? Number(text)) : timeOf(text, field);
   if (time >= 0 && time < TIME_END_MS) return time;
   return refuseField(
-    `${field} must be between the years 1970 and 9999; a number is read as milliseconds`,
+    field,
+    'must be between the years 1970 and 9999; a number is read as milliseconds',
   );
 }

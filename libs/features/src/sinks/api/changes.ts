@@ -138,11 +138,11 @@ export const changes: Handler<'Changes'> = async (request, context) => {
 
 function checkLimits(request: RequestOf<'Changes'>): void {
   const { wait_seconds: seconds, limit } = request;
-  if (limit > LIMIT_MAX) refuseField(`limit must be at most ${LIMIT_MAX}`);
-  if (request.large_value && limit !== 1) refuseField('large_value needs a limit of 1');
-  if (seconds < 0 || seconds > WAIT_SECONDS_MAX) refuseField('wait must be between 0 and 60 s');
+  if (limit > LIMIT_MAX) refuseField('limit', `must be at most ${LIMIT_MAX}`);
+  if (request.large_value && limit !== 1) refuseField('large_value', 'needs a limit of 1');
+  if (seconds < 0 || seconds > WAIT_SECONDS_MAX) refuseField('wait', 'must be between 0 and 60 s');
   if (request.time !== '' && (request.after !== '' || request.sink !== ''))
-    refuseField('time cannot be combined with after or sink: for later pages, pass only after');
+    refuseField('time', 'cannot be combined with after or sink: for later pages, pass only after');
 }
 
 /** Undefined if the request has no time. */
@@ -254,7 +254,7 @@ async function authorizedPullSink(
   { client }: OperationContext,
 ): Promise<Sink> {
   if (namespace || prefix)
-    refuseField('sink has its own namespace and prefix: omit them from the request');
+    refuseField('sink', 'has its own namespace and prefix: omit them from the request');
   const found = await sinkRequest.find(name);
   const sink = found && decodeSink(found);
   // Reading a sink needs `cluster:write`, unless the sink names the caller as its reader.

@@ -137,7 +137,7 @@ export const pause: Handler<'SinkPause'> = async ({ name }, context) => {
  */
 export const resume: Handler<'SinkResume'> = async ({ name, resync, after }, context) => {
   const sinkRequest = await authorizeChange(context);
-  if (resync && after !== '') refuseField('after cannot be given together with resync');
+  if (resync && after !== '') refuseField('after', 'cannot be given together with resync');
   const definition = await sinkRequest.update(
     name,
     sinkRequest.guardedDefinitions,
@@ -190,13 +190,13 @@ function settingsOf(
   const onGap = request.on_gap || 'stop';
   if (destination !== PULL && !destinationNames.includes(destination)) {
     const choices = [PULL, ...destinationNames].join(', ');
-    refuseField(`destination must be one of ${choices}: add others to sinks.destinations`);
+    refuseField('destination', `must be one of ${choices}: add others to sinks.destinations`);
   }
-  if (onGap !== 'stop' && onGap !== 'resync') refuseField('on_gap must be stop or resync');
-  if (snapshot && after !== '') refuseField('after cannot be given together with snapshot');
+  if (onGap !== 'stop' && onGap !== 'resync') refuseField('on_gap', 'must be stop or resync');
+  if (snapshot && after !== '') refuseField('after', 'cannot be given together with snapshot');
   if (reader !== '' && destination !== PULL)
-    refuseField('reader applies only to the destination pull');
-  if (reader.length > READER_LENGTH_MAX) refuseField('reader is longer than any principal');
+    refuseField('reader', 'applies only to the destination pull');
+  if (reader.length > READER_LENGTH_MAX) refuseField('reader', 'is longer than any principal');
   checkLiteralPrefix(request.prefix);
   return { ...rangeOf(request), destination, onGap, reader, snapshot, after };
 }
@@ -212,7 +212,7 @@ async function readableCursor(
 ): Promise<Cursor> {
   const { revision, oldest } = await sinkRequest.readRetention();
   const cursor = sinkRequest.parseCursor(after, revision);
-  if (cursor.snapshot !== undefined) refuseField('after is within a snapshot: use resync');
+  if (cursor.snapshot !== undefined) refuseField('after', 'is within a snapshot: use resync');
   await sinkRequest.authorizeHistory(range, cursor.revision);
   if (!hasGap({ cursor }, oldest)) return cursor;
   return throwCompacted(

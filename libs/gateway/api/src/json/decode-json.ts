@@ -4,8 +4,8 @@
  * as a hint. A value of the wrong type is rejected too. Null means that a field is not given,
  * unless its mark refuses that. Throws `FieldError`.
  */
-import { nearestName, parseTime } from '@kvstore/std';
-import { FieldError } from '../field-error.ts';
+import { nearestName, parseTime, type Phrase, phrase } from '@kvstore/std';
+import { BodyError } from '../field-error.ts';
 import { checkMarks, withEmptyFieldsCleared } from '../marked-fields.ts';
 import { newMessage } from '../protobuf/decode-message.ts';
 import type { FieldSchema, MessageSchema, ScalarKind } from '../schema.ts';
@@ -71,7 +71,7 @@ function decodeObject(
   }
   for (const { name, rule, type } of schema.fields) {
     if (rule === 'required' && !isGiven(value[name]) && !nonBodyFields.has(name))
-      refuse(`needs ${path}${name}, ${describeType(type)}`);
+      refuseType(type, path + name);
   }
   return decoded;
 }
@@ -102,7 +102,7 @@ function bodyFieldsOf({ fields }: MessageSchema, nonBodyFields: Names): readonly
 function encodingIn(value: JsonObject, path: string): Encoding {
   const encoding = value[ENCODING] ?? 'utf8';
   if (encoding === 'utf8' || encoding === 'base64') return encoding;
-  return refuse(`needs ${path}${ENCODING}, "utf8" or "base64"`);
+  return refuseValue(path + ENCODING, '"utf8" or "base64"');
 }
 
 function unknownFieldText(name: string, known: readonly FieldSchema[], path: string): string {
@@ -123,12 +123,12 @@ function decodeField(
 ): unknown {
   if (field.rule === 'map') return decodeMap(value, path);
   if (field.rule !== 'list') return decodeItem(field.type, value, path, encoding);
-  if (!Array.isArray(value)) return refuse(`needs ${path}, a list`);
+  if (!Array.isArray(value)) return refuseValue(path, 'a list');
   return value.map((item, i) => decodeItem(field.type, item, `${path}[${i}]`, encoding));
 }
 
 function decodeMap(value: unknown, path: string): JsonObject {
-  if (!isObject(value)) return refuse(`needs ${path}, a JSON object of strings`);
+  if (!isObject(value)) return refuseValue(path, 'a JSON object of strings');
   // No prototype, because the keys come from the client.
   const map = Object.create(null) as JsonObject;
   for (const [name, text] of Object.entries(value)) {
@@ -151,7 +151,7 @@ function decodeItem(
     case 'text':
       return requireString(value, path);
     case 'bytes':
-      return bytesOfText(requireString(value, path), encoding) ?? refuse(`needs ${path}, base64`);
+      return bytesOfText(requireString(value, path), encoding) ?? refuseValue(path, 'base64');
     case 'bool':
       return typeof value === 'boolean' ? value : refuseType(type, path);
     case 'time':
@@ -170,11 +170,11 @@ function decodeNumber(value: unknown, type: ScalarKind, path: string): number {
   if (typeof value !== 'number' || !(type === 'double' || Number.isInteger(value)))
     return refuseType(type, path);
   const { min, max, shown: rangeText } = numberRange(type);
-  return value >= min && value <= max ? value : refuse(`needs ${path}, ${rangeText}`);
+  return value >= min && value <= max ? value : refuseValue(path, rangeText);
 }
 
 function refuseType(type: FieldSchema['type'], path: string): never {
-  return refuse(`needs ${path}, ${describeType(type)}`);
+  return refuseValue(path, describeType(type));
 }
 
 function describeType(type: FieldSchema['type']): string {
@@ -193,6 +193,10 @@ function isObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-function refuse(what: string): never {
-  throw new FieldError(`The body ${what}.`);
+function refuseValue(field: string, expected: string): never {
+  refuse(phrase`needs ${{ field }}, ${expected}`);
+}
+
+function refuse(fault: Phrase): never {
+  throw new BodyError(fault);
 }

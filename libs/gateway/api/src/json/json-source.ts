@@ -15,7 +15,7 @@ import {
   visitJsonMembers,
   WHOLE_TEXT,
 } from '@kvstore/std';
-import { FieldError } from '../field-error.ts';
+import { BodyError } from '../field-error.ts';
 
 /**
  * The most members and array items that are parsed for one request. No valid request reaches this
@@ -105,8 +105,8 @@ export class JsonSource {
     visitJsonMembers(text, 0, (name, start) => {
       this.#parsedCount.items += 1;
       if (this.#parsedCount.items > ITEMS_MAX) {
-        throw new FieldError(
-          `The body has more than ${ITEMS_MAX} fields and list items outside of JSON values: send several requests.`,
+        throw new BodyError(
+          `has more than ${ITEMS_MAX} fields and list items outside of JSON values: send several requests`,
         );
       }
       const end = skipJsonValue(text, start);

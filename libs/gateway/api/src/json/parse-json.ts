@@ -4,7 +4,7 @@
  * because editors and shells produce them. Throws `FieldError`.
  */
 import { DecodeError, decodeText, parseExactJson, skipJsonString } from '@kvstore/std';
-import { FieldError } from '../field-error.ts';
+import { BodyError } from '../field-error.ts';
 import { JsonSource } from './json-source.ts';
 import { checkJsonSyntax, itemCountUpperBound } from './json-syntax.ts';
 import { parsePlainJson } from './plain-json.ts';
@@ -32,7 +32,7 @@ const UNCHECKED_BYTES_MAX = 64 * 1024;
  */
 export function parseJson(bytes: Uint8Array, exactMember = JSON_MEMBER): unknown {
   const text = decodeBody(bytes);
-  if (text === '') throw new FieldError('The body is not JSON: it is empty.');
+  if (text === '') throw new BodyError('is not JSON: it is empty');
   if (bytes.length > UNCHECKED_BYTES_MAX) checkNesting(text);
   let value: unknown;
   try {
@@ -42,22 +42,20 @@ export function parseJson(bytes: Uint8Array, exactMember = JSON_MEMBER): unknown
     if (value !== undefined) return value;
     value = isTextDense ? parseDense(text, exactMember) : parseExactJson(text, exactMember);
   } catch (error) {
-    if (error instanceof FieldError) throw error;
+    if (error instanceof BodyError) throw error;
     const why = FILE_NAME.test(text) ? fileHint(text) : positionHint(String(error));
-    throw new FieldError(`The body is not JSON${why}.`);
+    throw new BodyError(`is not JSON${why}`);
   }
   const repeated = findDuplicateMemberName(text);
   if (repeated === undefined) return value;
-  throw new FieldError(
-    `The body has ${JSON.stringify(repeated.slice(0, 64))} twice in one object.`,
-  );
+  throw new BodyError(`has ${JSON.stringify(repeated.slice(0, 64))} twice in one object`);
 }
 
 /** Parsing a million brackets takes several hundred milliseconds, during which nothing else is served. */
 function checkNesting(text: string): void {
   const levels = nestingDepthOf(text);
   if (levels > NESTING_MAX)
-    throw new FieldError(`The body has ${levels} levels of nesting, the limit is ${NESTING_MAX}.`);
+    throw new BodyError(`has ${levels} levels of nesting, the limit is ${NESTING_MAX}`);
 }
 
 /**
@@ -79,8 +77,7 @@ function decodeBody(bytes: Uint8Array): string {
   try {
     return decodeText(bytes);
   } catch (error) {
-    if (error instanceof DecodeError)
-      throw new FieldError(`The body is not JSON: ${error.message}.`);
+    if (error instanceof DecodeError) throw new BodyError(`is not JSON: ${error.message}`);
     throw error;
   }
 }

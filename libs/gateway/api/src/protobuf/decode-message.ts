@@ -6,7 +6,7 @@
  * Unknown fields are skipped, and so is a field that has the wrong wire type. Bytes fields are
  * views of the input buffer.
  */
-import { DecodeError } from '@kvstore/std';
+import { aboutField, DecodeError } from '@kvstore/std';
 import { NO_BYTES, NO_TEXTS } from '../defaults.ts';
 import { FieldError } from '../field-error.ts';
 import { checkMarks } from '../marked-fields.ts';
@@ -149,7 +149,10 @@ class MessageReader {
     this.#textChars += text.length;
     if (this.#textChars <= TEXT_CHARS_MAX) return text;
     throw new FieldError(
-      `The field ${name} is too long: the text fields of a message may have at most ${TEXT_CHARS_MAX} characters in total.`,
+      aboutField(
+        name,
+        `is too long: the text fields of a message may have at most ${TEXT_CHARS_MAX} characters in total`,
+      ),
     );
   }
 
@@ -198,24 +201,23 @@ function readScalar(
 }
 
 function requireFinite(value: number, name: string): number {
-  if (!Number.isFinite(value)) throw new FieldError(`The field ${name} is not a finite number.`);
+  if (!Number.isFinite(value)) throw new FieldError(aboutField(name, 'is not a finite number'));
   return value;
 }
 
 function requireAtMost(value: number, max: number, name: string, maxAsText: string): number {
-  if (value > max) throw new FieldError(`The field ${name} is above ${maxAsText}.`);
+  if (value > max) throw new FieldError(aboutField(name, `is above ${maxAsText}`));
   return value;
 }
 
 function requireSafeInteger(value: number, name: string): number {
-  if (!Number.isSafeInteger(value)) throw new FieldError(`The field ${name} is beyond 2^53-1.`);
+  if (!Number.isSafeInteger(value)) throw new FieldError(aboutField(name, 'is beyond 2^53-1'));
   return value;
 }
 
 function readEnumName(reader: ProtoReader, type: EnumSchema, field: string): string {
   const name = type.names.get(reader.uint64());
-  if (name === undefined)
-    throw new FieldError(`The field ${field} is not a value of ${type.name}.`);
+  if (name === undefined) throw new FieldError(aboutField(field, `is not a value of ${type.name}`));
   return name;
 }
 
@@ -236,7 +238,7 @@ function readTimestampMs(reader: ProtoReader, name: string, previousOccurrence =
     else reader.skip();
   }
   if (nanos < 0 || nanos > NANOS_MAX) {
-    throw new FieldError(`The field ${name} has nanos outside of 0 to ${NANOS_MAX}.`);
+    throw new FieldError(aboutField(name, `has nanos outside of 0 to ${NANOS_MAX}`));
   }
   return requireSafeInteger(seconds * 1_000 + Math.floor(nanos / 1_000_000), name);
 }

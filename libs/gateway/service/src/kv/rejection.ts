@@ -1,7 +1,7 @@
 /** Converts a rejection by the cluster to a `Failure`, the same for every protocol. */
 import { conditionFailed, type Failure, failure } from '@kvstore/contract';
 import { RejectCode, type Rejected, violatedIndex } from '@kvstore/state-machine';
-import { assertNever } from '@kvstore/std';
+import { assertNever, phrase } from '@kvstore/std';
 
 /** The `reason` of a value that an index cannot read. */
 export const NOT_INDEXABLE = 'not-indexable';
@@ -113,7 +113,10 @@ export function failureOfRejection(outcome: Rejected, { mayDelete = true } = {})
         { retryAfterMs: RETRY_AFTER_MS },
       );
     case RejectCode.scanOutdated:
-      return failure('UNAVAILABLE', `Nothing was changed: ${outcome.detail}. Try again.`);
+      return failure(
+        'UNAVAILABLE',
+        phrase`Nothing was changed: too many keys were written while the ranges of {if_unchanged} were checked. Try again.`,
+      );
     case RejectCode.notIndexable:
       return failure(
         'INVALID_ARGUMENT',

@@ -2,6 +2,7 @@
 import type { KvCluster } from '@kvstore/cluster-client';
 import { type Failure, failure } from '@kvstore/contract';
 import { NestedLimits, RANGE_SCANS_LEVEL, type WriteRequest } from '@kvstore/state-machine';
+import { phrase } from '@kvstore/std';
 import type { Transaction } from './read-only-transaction.ts';
 import { fromSnapshot } from './snapshot-reads.ts';
 
@@ -18,7 +19,7 @@ export async function withRangeScan<Request extends Transaction>(
   const { namespace, ranges = [] } = request;
   const keys = ranges.reduce((sum, { count }) => sum + count, 0);
   if (keys > NestedLimits.scannedKeysMax) {
-    const detail = `Nothing was changed: if_unchanged names ${keys} keys, and the limit is ${NestedLimits.scannedKeysMax}. Choose a smaller range.`;
+    const detail = phrase`Nothing was changed: {if_unchanged} names ${keys} keys, and the limit is ${NestedLimits.scannedKeysMax}. Choose a smaller range.`;
     return failure('INVALID_ARGUMENT', detail, { extra: { reason: 'too-many-keys' } });
   }
   return fromSnapshot(client, namespace, timeoutMs, async (reads) => {

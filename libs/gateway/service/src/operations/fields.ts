@@ -3,7 +3,7 @@ import { type Conditions, type Consistency as ConsistencyName, hasNames } from '
 import type { Consistency, DeleteRequest, QueryOptions } from '@kvstore/cluster-client';
 import { orThrow, refuse } from '@kvstore/contract';
 import type { Condition, Content, Tag } from '@kvstore/state-machine';
-import { isCount, revision, type Revision } from '@kvstore/std';
+import { aboutField, isCount, type Phrase, phrase, revision, type Revision } from '@kvstore/std';
 import {
   checkNamespace,
   DEFAULT_CONTENT_TYPE,
@@ -79,7 +79,7 @@ export function conditionsOf(message: Conditions | undefined): readonly Conditio
     });
   }
   if (conditions.length > 0) return conditions;
-  return refuseField('conditions is empty: set one, or leave it out for an unconditional write');
+  return refuseField('conditions', 'is empty: set one, or leave it out for an unconditional write');
 }
 
 export function consistencyOf(
@@ -96,7 +96,8 @@ export function consistencyOf(
     case 'EVENTUAL':
       return { kind: 'eventual' };
     case 'SESSION':
-      if (minRevision === undefined) return refuseField('consistency SESSION needs min_revision');
+      if (minRevision === undefined)
+        return refuseField('consistency', phrase`SESSION needs {min_revision}`);
       return { kind: 'session', minRevision, isRequested: true };
   }
 }
@@ -123,18 +124,18 @@ export function revisionOf(value: number, field: string): Revision | undefined {
 function checkedRevisions(values: readonly number[], field: string): readonly Revision[] {
   return values.map((value) =>
     value === 0
-      ? refuseField(`${field} holds 0, but revisions start at 1`)
+      ? refuseField(field, 'holds 0, but revisions start at 1')
       : revision(checkedCount(value, field)),
   );
 }
 
 /** Returns `value` if it is a safe, non-negative integer, and otherwise refuses the request. */
 export function checkedCount(value: number, field: string): number {
-  return isCount(value) ? value : refuseField(`${field} is above 2^53-1`);
+  return isCount(value) ? value : refuseField(field, 'is above 2^53-1');
 }
 
-export function refuseField(what: string): never {
-  refuse(`The field ${what}.`);
+export function refuseField(field: string, fault: Phrase): never {
+  refuse(aboutField(field, fault));
 }
 
 /**
@@ -146,7 +147,8 @@ export function checkLiteralPrefix(prefix: string, field = 'prefix'): void {
   if (at === -1) return;
   const intended = JSON.stringify(prefix.slice(0, at));
   refuseField(
-    `${field} is literal text, and takes no * or \${claim}: for all keys that begin with ${intended}, set it to that`,
+    field,
+    `is literal text, and takes no * or \${claim}: for all keys that begin with ${intended}, set it to that`,
   );
 }
 

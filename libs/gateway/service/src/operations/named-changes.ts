@@ -17,14 +17,14 @@ export function namedChanges<Name extends PartialSet>(
   const { clear, ...fields } = request as RequestOf<PartialSet>;
   const unknown = clear.find((field) => !names.includes(field));
   if (unknown !== undefined) {
-    refuseField(`clear has ${JSON.stringify(unknown.slice(0, 64))}: use ${names.join(', ')}`);
+    refuseField('clear', `has ${JSON.stringify(unknown.slice(0, 64))}: use ${names.join(', ')}`);
   }
   const changes = Object.entries(fields).flatMap(([name, value]) => {
     if (!names.includes(name)) return [];
     const hasPresence = schema.byName.get(name)?.rule === 'optional';
     const isGiven = hasPresence ? value !== undefined : blankOf(value) === undefined;
     if (!clear.includes(name)) return isGiven ? [[name, value]] : [];
-    if (isGiven) refuseField(`${name} has a value, and is also in clear: use only one`);
+    if (isGiven) refuseField(name, 'has a value, and is also in clear: use only one');
     return [[name, undefined]];
   });
   return Object.fromEntries(changes) as Partial<RequestOf<Name>>;

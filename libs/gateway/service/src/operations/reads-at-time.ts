@@ -66,7 +66,7 @@ async function messageAtRevision(
   context: OperationContext,
 ): Promise<ReadMessage> {
   if (request.snapshot === true)
-    refuseField('time cannot be combined with snapshot: time alone reads one state');
+    refuseField('time', 'cannot be combined with snapshot: time alone reads one state');
   const { revision, storeRevision } = await resolve(request, readOptionsOf(request), context);
   return { ...request, time: '', revision, consistency: 'EVENTUAL', min_revision: storeRevision };
 }
@@ -76,7 +76,8 @@ async function resolve(
   { consistency, minRevision }: QueryOptions,
   { client, timeoutMs }: OperationContext,
 ): Promise<ResolvedTime> {
-  if (request.revision !== 0) refuseField('time cannot be combined with revision: pass only one');
+  if (request.revision !== 0)
+    refuseField('time', 'cannot be combined with revision: pass only one');
   const time = readTimeOf(request.time);
   const asked = { time, namespace: validatedNamespace(request), reads: 'keys' } as const;
   return orThrow(await client.times.resolve(asked, { consistency, minRevision }, timeoutMs));

@@ -9,9 +9,10 @@ import { refuseField } from './fields.ts';
 export function timeOf(text: string, field: string): number {
   const time = parseTime(text);
   if (time !== undefined) return time;
-  const shown = `${field} is ${JSON.stringify(text)}`;
+  const shown = `is ${JSON.stringify(text)}`;
   const date = text.trim().replace(/[t ]/, 'T');
   return refuseField(
+    field,
     parseTime(`${date}Z`) === undefined
       ? `${shown}, which is not a timestamp such as ${TIME_FORMS}`
       : `${shown}, which has no time zone: write "${date}Z" for UTC, or ${date}+01:00`,

@@ -44,14 +44,12 @@ export function readStoredJson(
 /** Parses a JSON pointer (RFC 6901). Throws `FailureException`. */
 export function parseJsonPointer(text: string, field: string): Pointer {
   if (text.length > POINTER_CHARACTERS_MAX) {
-    refuseField(`${field} has ${text.length} characters: the maximum is ${POINTER_CHARACTERS_MAX}`);
+    refuseField(field, `has ${text.length} characters: the maximum is ${POINTER_CHARACTERS_MAX}`);
   }
   const [first, ...names] = text.split('/');
   if (first !== '' || /~(?![01])/.test(text)) {
     const given = JSON.stringify(text.slice(0, 64));
-    refuseField(
-      `${field} is ${given}: write a JSON pointer such as /price, with ~0 for ~ in a name`,
-    );
+    refuseField(field, `is ${given}: write a JSON pointer such as /price, with ~0 for ~ in a name`);
   }
   return names.map((name) => name.replaceAll('~1', '/').replaceAll('~0', '~'));
 }

@@ -2,7 +2,7 @@
 import type { StreamRequestOf } from '@kvstore/api';
 import type { Consistency, KvCluster, WatchRange } from '@kvstore/cluster-client';
 import { Limits, orThrow, refuse } from '@kvstore/contract';
-import { isCount, type LogTimeMs, type Revision } from '@kvstore/std';
+import { isCount, type LogTimeMs, phrase, type Revision } from '@kvstore/std';
 import { checkKey } from '../kv/kv-input.ts';
 import { leaseIdOf } from '../operations/coordination/leases.ts';
 import { bytesOf, consistencyOf, validatedNamespace, refuseField } from '../operations/fields.ts';
@@ -88,13 +88,15 @@ export function watchTargetOf(request: WatchCall): WatchTarget {
   const { from_revision: after, progress_ms: progressMs, previous, current } = request;
   if (request.hasEmptyKey === true)
     refuse('The key is empty. Specify a key, or omit the key field to watch a prefix or all keys.');
-  if (after !== undefined && !isCount(after)) refuseField('from_revision is above 2^53-1');
+  if (after !== undefined && !isCount(after)) refuseField('from_revision', 'is above 2^53-1');
   const isTooFrequent = progressMs !== 0 && progressMs < PROGRESS_MS_MIN;
   if (isTooFrequent || progressMs > PROGRESS_MS_MAX) {
-    refuseField(`progress_ms must be between ${PROGRESS_MS_MIN} and ${PROGRESS_MS_MAX}`);
+    refuseField('progress_ms', `must be between ${PROGRESS_MS_MIN} and ${PROGRESS_MS_MAX}`);
   }
   if (request.consistency === 'SESSION')
-    refuse('A watch has no consistency SESSION: use from_revision to begin after a revision.');
+    refuse(
+      phrase`A watch has no {consistency} SESSION: use {from_revision} to begin after a revision.`,
+    );
   const { lease } = request;
   const range = request.lease_only ? leaseOnlyRange(request) : rangeOf(request);
   return {
@@ -118,10 +120,14 @@ export function watchTargetOf(request: WatchCall): WatchTarget {
 function startTimeOf(request: WatchCall): LogTimeMs | undefined {
   if (request.time === '') return undefined;
   if (request.from_revision !== undefined)
-    refuseField('time cannot be combined with from_revision: to resume, pass only from_revision');
+    refuseField(
+      'time',
+      phrase`cannot be combined with {from_revision}: to resume, pass only {from_revision}`,
+    );
   if (request.current)
     refuseField(
-      'time cannot be combined with current: list the keys at that time, and watch from the revision of the listing',
+      'time',
+      'cannot be combined with current: list the keys at that time, and watch from the revision of the listing',
     );
   return readTimeOf(request.time);
 }
@@ -147,7 +153,7 @@ function rangeOf(request: StreamRequestOf<'Watch'>): WatchRange {
 
 /** Returns a range that matches only the empty key. That key cannot exist, so the watch gets no changes. */
 function leaseOnlyRange(request: WatchCall): WatchRange {
-  if (request.lease === undefined) refuseField('lease_only needs lease');
+  if (request.lease === undefined) refuseField('lease_only', 'needs lease');
   const selectors = [
     'key',
     'prefix',
@@ -161,7 +167,7 @@ function leaseOnlyRange(request: WatchCall): WatchRange {
     'time',
   ] as const;
   const given = selectors.find((name) => request[name]);
-  if (given !== undefined) refuseField(`lease_only watches no keys: leave out ${given}`);
+  if (given !== undefined) refuseField('lease_only', `watches no keys: leave out ${given}`);
   return { namespace: validatedNamespace(request), kind: 'key', key: new Uint8Array(0) };
 }
 
@@ -171,7 +177,7 @@ function orderAndLimitOf({
   reverse,
 }: WatchCall): Pick<WatchTarget, 'limit' | 'reverse'> {
   if (limit === 0 || (limit ?? 0) > LIMIT_MAX)
-    refuseField(`limit must be between 1 and ${LIMIT_MAX}: leave it out to watch all keys`);
+    refuseField('limit', `must be between 1 and ${LIMIT_MAX}: leave it out to watch all keys`);
   if (key !== '' && (limit !== undefined || reverse))
     refuse('A watch of one key has no limit and no reverse. Leave them out, or watch a prefix.');
   return { limit, reverse };
@@ -182,7 +188,7 @@ function liveQueryOf(request: WatchCall, range: WatchRange): LiveQuery | undefin
   if (index === undefined) {
     if (eq.length === 0 && from === '' && to === '') return undefined;
     refuse(
-      'eq, from and to are values in an index: set index as well. For a key range use start and end, and to resume a watch use from_revision.',
+      phrase`eq, from and to are values in an index: set {index} as well. For a key range use start and end, and to resume a watch use {from_revision}.`,
     );
   }
   if (range.kind !== 'prefix')
@@ -194,6 +200,7 @@ export function watchBoundOf(name: string, text: string): Uint8Array {
   const bytes = bytesOf(text);
   if (bytes.length <= Limits.keyBytesMax) return bytes;
   return refuseField(
-    `${name} has ${bytes.length} bytes: the maximum key length is ${Limits.keyBytesMax}`,
+    name,
+    `has ${bytes.length} bytes: the maximum key length is ${Limits.keyBytesMax}`,
   );
 }

@@ -23,6 +23,7 @@ import {
   decodeKey,
 } from '@kvstore/service';
 import type { IndexField, IndexQuery, ValueRecord } from '@kvstore/state-machine';
+import { phrase } from '@kvstore/std';
 import { fieldText, whyIndexSpecIsInvalid, parseField } from '../../apply/index-definition.ts';
 import {
   readIndexPage,
@@ -126,7 +127,7 @@ function startNodes({ start }: RequestOf<'Traverse'>, reader: EdgeReader): NodeN
   return start.map((id) => {
     const nodeOrReason = reader.nodeNamed(id);
     return typeof nodeOrReason === 'string'
-      ? refuseField(`start does not match the type of follow: ${nodeOrReason}`)
+      ? refuseField('start', `does not match the type of follow: ${nodeOrReason}`)
       : nodeOrReason;
   });
 }
@@ -139,7 +140,8 @@ function withCaseSensitivityOf({ spec }: FoundResult, follow: IndexField): Index
   const ignoresCase = spec.fields[0]?.ignoresCase === true;
   if (follow.ignoresCase && !ignoresCase) {
     refuseField(
-      'follow has nocase:, but the first field of the index does not: remove it, or use an index that has it',
+      'follow',
+      'has nocase:, but the first field of the index does not: remove it, or use an index that has it',
     );
   }
   return { ...follow, ignoresCase };
@@ -163,12 +165,13 @@ function leftOutWarning(
 }
 
 function limitsOf({ depth, limit, start }: RequestOf<'Traverse'>) {
-  if (depth > DEPTH_MAX) refuseField(`depth is ${depth}, the limit is ${DEPTH_MAX}`);
-  if (limit > NODES_MAX) refuseField(`limit is ${limit}, but must be at most ${NODES_MAX}`);
+  if (depth > DEPTH_MAX) refuseField('depth', `is ${depth}, the limit is ${DEPTH_MAX}`);
+  if (limit > NODES_MAX) refuseField('limit', `is ${limit}, but must be at most ${NODES_MAX}`);
   const nodes = limit || NODES_MAX;
   if (start.length === 0 || start.length > Math.min(nodes, START_NODES_MAX)) {
     refuseField(
-      `start has ${start.length} nodes, but must have 1 to ${START_NODES_MAX}, and no more than limit`,
+      'start',
+      phrase`has ${start.length} nodes, but must have 1 to ${START_NODES_MAX}, and no more than {limit}`,
     );
   }
   return { depth: depth || DEPTH_MAX, nodes };
@@ -178,7 +181,8 @@ function followedField(follow: string): IndexField {
   const field = parseField(follow);
   if (field === undefined || field.type === 'create_revision') {
     refuseField(
-      'follow must be a JSON pointer to a string such as /to, or number:/to, or tag:to, or each:/to',
+      'follow',
+      'must be a JSON pointer to a string such as /to, or number:/to, or tag:to, or each:/to',
     );
   }
   // Validate the field as if it were the only field of an index.
@@ -187,7 +191,9 @@ function followedField(follow: string): IndexField {
     fields: [field],
     isUnique: false,
   });
-  return invalidReason === undefined ? field : refuseField(`follow is invalid: ${invalidReason}`);
+  return invalidReason === undefined
+    ? field
+    : refuseField('follow', `is invalid: ${invalidReason}`);
 }
 
 /**
@@ -197,11 +203,11 @@ function followedField(follow: string): IndexField {
 function baseQueryOf(request: RequestOf<'Traverse'>): IndexQuery {
   const { eq } = request;
   if (eq.length > FILTERS_MAX) {
-    refuseField('eq has more values than an index has fields after the first');
+    refuseField('eq', 'has more values than an index has fields after the first');
   }
   // This is only a coarse bound. The message names the exact limit, that of an indexed value.
   if (eq.some((text) => text.length > Limits.keyBytesMax)) {
-    refuseField('eq is longer than 256 bytes');
+    refuseField('eq', 'is longer than 256 bytes');
   }
   const revision = revisionOf(request.revision, 'revision');
   return {

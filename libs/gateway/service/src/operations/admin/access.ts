@@ -15,6 +15,7 @@ import {
   isFailure,
 } from '@kvstore/contract';
 import { ACCESS_DOCUMENT_BYTES_MAX, GUEST_PRINCIPAL, RejectCode } from '@kvstore/state-machine';
+import { phrase } from '@kvstore/std';
 import {
   type AccessDocument,
   type AuthMethod,
@@ -128,7 +129,8 @@ export const accessHandlers = {
     const changes = namedChanges('LimitSet', request);
     if (Object.keys(changes).length === 0) {
       refuseField(
-        'requests_per_second or bytes_per_second is required: to remove a limit, list it in clear',
+        'requests_per_second',
+        phrase`or {bytes_per_second} is required: to remove a limit, list it in clear`,
       );
     }
     let limit: NamespaceLimit = { namespace };
@@ -255,7 +257,7 @@ async function validateAndHashPassword(password: string): Promise<string | undef
   // Loaded on demand: few requests need it.
   const { hashPassword, whyPasswordIsInvalid } = await import('@kvstore/identity');
   const fault = whyPasswordIsInvalid(password);
-  return fault === undefined ? hashPassword(password) : refuseField(`password ${fault}`);
+  return fault === undefined ? hashPassword(password) : refuseField('password', fault);
 }
 
 async function userChangeOf(request: RequestOf<'UserSet'>): Promise<UserChange> {

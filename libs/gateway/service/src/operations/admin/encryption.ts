@@ -3,6 +3,7 @@
  * the background, and the status shows its progress.
  */
 import { conditionFailed, failure, isFailure } from '@kvstore/contract';
+import { phrase } from '@kvstore/std';
 import { encryptionStatus, masterKeyMismatchWarning } from '../../status/encryption-status.ts';
 import { failedAfterChange } from '../after-change.ts';
 import type { Handlers } from '../operation.ts';
@@ -18,7 +19,7 @@ export const encryptionHandlers = {
   EncryptionReseal: async ({ discard_unarchived: discards, cancel }, { client, timeoutMs }) => {
     if (cancel) {
       if (discards)
-        return failure('INVALID_ARGUMENT', 'Set cancel or discard_unarchived, not both.');
+        return failure('INVALID_ARGUMENT', phrase`Set cancel or {discard_unarchived}, not both.`);
       const nodes = await client.admin.encryption('cancel', Math.min(timeoutMs, MEMBER_TIMEOUT_MS));
       return isFailure(nodes) ? nodes : { encryption: encryptionStatus(nodes) };
     }

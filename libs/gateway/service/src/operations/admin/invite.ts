@@ -19,7 +19,7 @@ export async function invite(
   // which restarts a standalone node as the first member of a cluster. An invalid request must not
   // cause that restart.
   if (sealSecret(publicKey, new Uint8Array(0)) === undefined) {
-    return refuseField('public_key must be an X25519 key, as SubjectPublicKeyInfo in base64');
+    return refuseField('public_key', 'must be an X25519 key, as SubjectPublicKeyInfo in base64');
   }
   const invitation = (await identity.invite?.()) ?? cannotInvite();
   if (isFailure(invitation)) return invitation;

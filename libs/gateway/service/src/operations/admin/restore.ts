@@ -9,6 +9,7 @@ import {
   type RestoreRequest,
   type RestoreState,
 } from '@kvstore/contract';
+import { phrase } from '@kvstore/std';
 import { newTicket } from '../../access/restore/restore-ticket.ts';
 import { ANONYMOUS } from '../../auth/authenticator.ts';
 import { checkKey, DEFAULT_NAMESPACE } from '../../kv/kv-input.ts';
@@ -51,25 +52,29 @@ function requestOf(
   const { time, revision, backup, only_namespace: namespace, prefix, from, replace } = request;
   // There are three ways to choose the point to restore to, and a request may use at most one.
   const points = { time: time !== '', revision: revision !== 0, backup: backup !== '' };
-  const given = Object.entries(points).flatMap(([name, isGiven]) => (isGiven ? [name] : []));
-  if (given.length > 1)
-    refuseField(`${given[1]} cannot be combined with ${given[0]}: specify only one`);
+  const [given, other] = Object.entries(points).flatMap(([name, isSet]) => (isSet ? [name] : []));
+  if (other !== undefined) refuseField(other, `cannot be combined with ${given}: specify only one`);
   const refusal = prefix === '' ? undefined : checkKey(bytesOf(prefix));
-  if (refusal !== undefined) refuseField('prefix exceeds the maximum key length');
+  if (refusal !== undefined) refuseField('prefix', 'exceeds the maximum key length');
   if (from.length > FROM_LENGTH_MAX)
     refuseField(
-      'from is too long: specify the id or the name of the cluster that made the backups',
+      'from',
+      'is too long: specify the id or the name of the cluster that made the backups',
     );
   const { expected_plan: expectedPlan } = request;
   if (expectedPlan !== undefined && !PLAN.test(expectedPlan))
-    refuseField('expected_plan is not the plan of a dry run, which has 16 hexadecimal digits');
+    refuseField('expected_plan', 'is not the plan of a dry run, which has 16 hexadecimal digits');
   const isWholeStore = namespace === '' && prefix === '';
   if (request.all && !isWholeStore)
-    refuseField('all cannot be combined with only_namespace or prefix: specify only one');
+    refuseField(
+      'all',
+      phrase`cannot be combined with {only_namespace} or prefix: specify only one`,
+    );
   // An empty field equals an absent one, so an unset variable must not widen the range to everything.
   if (replace && isWholeStore && !request.all) {
     refuseField(
-      'replace without a namespace or a prefix would replace the keys of every namespace: name one, or give `--all` on the command line, or `all` in a request',
+      'replace',
+      'without a namespace or a prefix would replace the keys of every namespace: name one, or give `--all` on the command line, or `all` in a request',
     );
   }
   return {
@@ -91,9 +96,7 @@ function requestOf(
 }
 
 export function backupIdOf(id: string, field: string): string {
-  return BACKUP_ID.test(id)
-    ? id
-    : refuseField(`${field} is "${id}", which is not a valid backup id`);
+  return BACKUP_ID.test(id) ? id : refuseField(field, `is "${id}", which is not a valid backup id`);
 }
 
 /**

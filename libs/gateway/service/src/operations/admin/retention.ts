@@ -31,16 +31,16 @@ export const setRetention: Handler<'SetRetention'> = async (request, context) =>
   // The command replaces the whole rule, so a request has to name both limits.
   const missing = ['age_seconds', 'revisions'].find((name) => !(name in changes));
   if (missing !== undefined) {
-    refuseField(`${missing} is required: give it a value, or list it in clear for no limit`);
+    refuseField(missing, 'is required: give it a value, or list it in clear for no limit');
   }
   const { age_seconds: age, revisions } = request;
   const ageMs = age * 1_000;
   if (ageMs !== 0 && ageMs < HISTORY_AGE_MS_MIN) {
     const min = HISTORY_AGE_MS_MIN / 1_000;
-    refuseField(`age_seconds is ${age}: use at least ${min}, or 0 for no age limit`);
+    refuseField('age_seconds', `is ${age}: use at least ${min}, or 0 for no age limit`);
   }
-  if (!isCount(ageMs)) refuseField(`age_seconds is ${age}, which is too large`);
-  if (!isCount(revisions)) refuseField('revisions is above 2^53-1');
+  if (!isCount(ageMs)) refuseField('age_seconds', `is ${age}, which is too large`);
+  if (!isCount(revisions)) refuseField('revisions', 'is above 2^53-1');
   const command = {
     kind: 'set-retention',
     ...UNUSED_WRITE_FIELDS,
@@ -56,7 +56,7 @@ export const compact: Handler<'Compact'> = async (request, context) => {
   const { kv, principal, timeoutMs } = context;
   const revision =
     revisionOf(request.revision, 'revision') ??
-    refuseField('revision is 0, but revisions start at 1');
+    refuseField('revision', 'is 0, but revisions start at 1');
   // The log goes first, because a disk that it has filled may not take the command below.
   const notReleased = request.discard_unarchived ? await discardUnarchived(context) : undefined;
   if (notReleased !== undefined) return notReleased;

@@ -33,10 +33,11 @@ export const workLimitHandlers = {
 
   WorkLimitSet: async ({ bytes, automatic }, { kv, principal, timeoutMs }) => {
     const hasBothOrNeither = automatic === (bytes !== undefined);
-    if (hasBothOrNeither) refuseField('bytes or automatic is required, but not both');
+    if (hasBothOrNeither) refuseField('bytes', 'or automatic is required, but not both');
     if (bytes !== undefined && (bytes < WORK_LIMIT_MIN || bytes > WORK_LIMIT_MAX)) {
       refuseField(
-        `bytes is ${bytes}: use ${sizeText(WORK_LIMIT_MIN)} to ${sizeText(WORK_LIMIT_MAX)}`,
+        'bytes',
+        `is ${bytes}: use ${sizeText(WORK_LIMIT_MIN)} to ${sizeText(WORK_LIMIT_MAX)}`,
       );
     }
     const time = new TimeLeft(timeoutMs);

@@ -86,8 +86,8 @@ export async function checkLeaseExists(
 }
 
 export function leaseIdOf({ lease }: { readonly lease: number }): number {
-  if (lease === 0) return refuseField('lease is missing: set it to the id of a lease');
-  return isCount(lease) ? lease : refuseField('lease is above 2^53-1');
+  if (lease === 0) return refuseField('lease', 'is missing: set it to the id of a lease');
+  return isCount(lease) ? lease : refuseField('lease', 'is above 2^53-1');
 }
 
 function leasedReply({ lease, ttlMs, expiresAt }: Omit<LeasedOutcome, 'kind'>) {

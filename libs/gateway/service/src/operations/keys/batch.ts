@@ -16,7 +16,7 @@ import {
   orThrow,
   refuse,
 } from '@kvstore/contract';
-import type { Revision } from '@kvstore/std';
+import { phrase, type Revision } from '@kvstore/std';
 import { EntryReads } from '../../answers/counted-reads.ts';
 import { existsAt } from '../../kv/current-point.ts';
 import { checkIdempotencyKey, checkMessage } from '../../kv/kv-input.ts';
@@ -130,7 +130,8 @@ async function deleteItem(
 }
 
 function checkDeleteEntry(entry: BatchPutEntry, n: number, isInOrder: boolean): void {
-  if (!isInOrder) refuse(`entries[${n}] has delete: set in_order, or use BatchDelete.`);
+  if (!isInOrder)
+    refuse(phrase`${{ field: `entries[${n}]` }} has delete: set {in_order}, or use BatchDelete.`);
   const { value, content_type, content_encoding, ttl_seconds, lease, keep_ttl } = entry;
   const putFields = [value.length, content_type, content_encoding, ttl_seconds, lease, keep_ttl];
   if (putFields.some(Boolean) || hasNames(entry.tags) || entry.if_version !== undefined)

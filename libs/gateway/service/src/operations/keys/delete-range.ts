@@ -24,7 +24,7 @@ export const deleteRange: Handler<'DeleteRange'> = async (request, context) => {
     context.client.refusalOfIdempotencyKey(request.idempotency_key);
   if (refusal !== undefined) return refusal;
   if (request.prefix === '' && request.start === '' && request.end === '')
-    return refuseField('prefix is empty: specify what to delete with prefix, start or end');
+    return refuseField('prefix', 'is empty: specify what to delete with prefix, start or end');
   const { from, to } = boundsOf(request);
   const time = new TimeLeft(timeoutMs);
   const totals = { deleted: 0, revision: 0, steps: 0 };

@@ -25,7 +25,7 @@ export async function listAll(
 ): Promise<WholeListing> {
   for (const name of ['cursor', 'count_only', 'delimiter', 'every'] as const) {
     if (request[name])
-      refuseField(`${name} applies only to pages: a stream returns the whole listing`);
+      refuseField(name, 'applies only to pages: a stream returns the whole listing');
   }
   const query = rangeQueryOf(request);
   const queryRun = new QueryRun(client, readOptionsOf(request), timeoutMs);

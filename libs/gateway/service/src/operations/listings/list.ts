@@ -12,7 +12,7 @@
 import type { ListRequest } from '@kvstore/api';
 import { failure, FailureException, Limits } from '@kvstore/contract';
 import { RangeItemCursor, type RangeQuery, type RangeResult } from '@kvstore/state-machine';
-import { assert, encodeUtf8 } from '@kvstore/std';
+import { assert, encodeUtf8, phrase } from '@kvstore/std';
 import type { AnswerMemory } from '../../answers/answer-memory.ts';
 import { rangeFootprint } from '../../answers/footprint.ts';
 import {
@@ -171,7 +171,7 @@ export function unpinListCursor(request: ListRequest): string {
 export function rangeQueryOf(request: ListRequest): RangeQuery {
   const { reverse, keys_only: keysOnly, count_only: countOnly } = request;
   if (countOnly && (keysOnly || request.cursor !== '')) {
-    refuseField('count_only cannot be combined with keys_only or cursor');
+    refuseField('count_only', phrase`cannot be combined with {keys_only} or {cursor}`);
   }
   const at = requestedReadPoint(request);
   return {
@@ -203,7 +203,8 @@ export function boundOf<Name extends string>(
   const bytes = encodeUtf8(request[name]);
   if (bytes.length <= Limits.keyBytesMax) return bytes;
   return refuseField(
-    `${name} has ${bytes.length} bytes: the maximum key length is ${Limits.keyBytesMax}`,
+    name,
+    `has ${bytes.length} bytes: the maximum key length is ${Limits.keyBytesMax}`,
   );
 }
 

@@ -17,7 +17,7 @@ export class PageRoom {
 
   /** A `limit` of 0 means the default. Throws `FailureException`. */
   constructor(limit: number) {
-    if (limit > LIMIT_MAX) refuseField(`limit is above ${LIMIT_MAX}`);
+    if (limit > LIMIT_MAX) refuseField('limit', `is above ${LIMIT_MAX}`);
     this.limit = limit || LIMIT_DEFAULT;
   }
 

@@ -10,6 +10,7 @@ import { type ListRequest, newMessage, operationOf } from '@kvstore/api';
 import type { KvCluster, RequestStep } from '@kvstore/cluster-client';
 import { failure, FailureException } from '@kvstore/contract';
 import type { Query, RangeQuery, ResultOf } from '@kvstore/state-machine';
+import { type Phrase, phrase } from '@kvstore/std';
 import { type ReadFields, readOptionsOf, refuseField } from '../fields.ts';
 import { rangeQueryOf } from './list.ts';
 import type { OperationContext } from '../operation.ts';
@@ -22,12 +23,12 @@ type ScanContext = Pick<OperationContext, 'call' | 'memory' | 'timeoutMs'> & {
 export class Scan {
   readonly #run: QueryRun;
   readonly #context: ScanContext;
-  readonly #remedy: string;
+  readonly #remedy: Phrase;
   #hasReadSlice = false;
   #heldBytes = 0;
 
   /** `remedy` is the advice that the error message gives if the scan times out. */
-  constructor(request: ReadFields, context: ScanContext, remedy: string, step?: RequestStep) {
+  constructor(request: ReadFields, context: ScanContext, remedy: Phrase, step?: RequestStep) {
     const options = { ...readOptionsOf(request), ...step };
     this.#run = new QueryRun(context.client, options, context.timeoutMs);
     this.#context = context;
@@ -73,7 +74,7 @@ export class Scan {
       // A timeout on the first slice is not caused by the scan's length, so `#remedy` would not
       // help.
       if (!isLate || !this.#hasReadSlice) throw error;
-      const detail = `The scan needs more than its timeout of ${this.#context.timeoutMs} ms: ${this.#remedy}.`;
+      const detail = phrase`The scan needs more than its timeout of ${this.#context.timeoutMs} ms: ${this.#remedy}.`;
       throw new FailureException(failure('DEADLINE_EXCEEDED', detail));
     }
   }
@@ -90,6 +91,6 @@ export function entriesQuery({
 
 /** Validates the limit of a request. 0 selects the default. */
 export function limitOf(limit: number, defaultLimit: number, max: number): number {
-  if (limit > max) refuseField(`limit is ${limit}, the maximum is ${max}`);
+  if (limit > max) refuseField('limit', `is ${limit}, the maximum is ${max}`);
   return limit || defaultLimit;
 }

@@ -9,7 +9,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { ListRequest, ReplyOf } from '@kvstore/api';
 import type { RangeQuery, RangeResult } from '@kvstore/state-machine';
-import { Field, type Revision, struct } from '@kvstore/std';
+import { Field, phrase, type Revision, struct } from '@kvstore/std';
 import type { AnswerMemory } from '../../answers/answer-memory.ts';
 import { rangeFootprint } from '../../answers/footprint.ts';
 import {
@@ -42,8 +42,8 @@ export async function splitPoints(
   baseListing: ListingIdentity,
   memory: AnswerMemory,
 ): Promise<ListPage> {
-  if (query.give !== 'keys') refuseField('every needs keys_only');
-  if (query.delimiter !== undefined) refuseField('every cannot be combined with delimiter');
+  if (query.give !== 'keys') refuseField('every', phrase`needs {keys_only}`);
+  if (query.delimiter !== undefined) refuseField('every', 'cannot be combined with delimiter');
   const listing = [...baseListing, every];
   // A page is limited in entries and in bytes. The byte limit can be ignored here: a page has at
   // most a thousand keys and no values, which always fit.

@@ -5,16 +5,17 @@
  */
 import { hasNames, type TransactionOperation, type TransactionRequest } from '@kvstore/api';
 import { refuse } from '@kvstore/contract';
+import { type Phrase, phrase } from '@kvstore/std';
 
 /**
  * Text for error messages: the fields that each type of operation has besides its key. A missing
  * type is reported elsewhere.
  */
 const ALLOWED_FIELDS = {
-  PUT: 'value, content_type, content_encoding, ttl_seconds, tags, lease, keep_ttl',
+  PUT: phrase`value, {content_type}, {content_encoding}, {ttl_seconds}, tags, lease, {keep_ttl}`,
   DELETE: 'only a key',
   GET: 'only a key',
-  ADD: 'by, ttl_seconds',
+  ADD: phrase`by, {ttl_seconds}`,
 } as const;
 
 export function checkTransactionForm(request: TransactionRequest): void {
@@ -34,17 +35,19 @@ function checkList(operations: readonly TransactionOperation[], listName: string
   operations.forEach((operation, index) => {
     const fault =
       unusedFieldFault(operation) ?? conditionFault(operation, listName === 'operations');
-    if (fault !== undefined) refuse(`${listName}[${index}] has ${fault}.`);
+    if (fault !== undefined) refuse(phrase`${{ field: `${listName}[${index}]` }} has ${fault}.`);
   });
 }
 
-function unusedFieldFault(operation: TransactionOperation): string | undefined {
+function unusedFieldFault(operation: TransactionOperation): Phrase | undefined {
   const { type, by } = operation;
   if (type === 'OPERATION_TYPE_UNSPECIFIED') return undefined;
   const putOnlyField = type === 'PUT' ? undefined : firstPutOnlyField(operation);
   const hasUnusedBy = type !== 'ADD' && by !== 0;
   const field = putOnlyField ?? (hasUnusedBy ? 'by' : undefined);
-  return field && `${field}, which ${type} does not accept: it takes ${ALLOWED_FIELDS[type]}`;
+  return (
+    field && phrase`${{ field }}, which ${type} does not accept: it takes ${ALLOWED_FIELDS[type]}`
+  );
 }
 
 /**

@@ -8,15 +8,16 @@
  * request fails if an operation is rejected.
  */
 import type { RangeCondition, TransactionOperation } from '@kvstore/api';
-import { conditionFailed, type Failure, isFailure } from '@kvstore/contract';
+import { conditionFailed, type Failure, isFailure, refuse } from '@kvstore/contract';
 import {
   type Compare,
   type Operation,
   putOperation,
   type TransactionOutcome,
 } from '@kvstore/state-machine';
+import { phrase } from '@kvstore/std';
 import { describeKeyState } from '../../kv/rejection.ts';
-import { bytesOf, contentOf, namespaceOf, refuseField, ttlOf } from '../fields.ts';
+import { bytesOf, contentOf, namespaceOf, ttlOf } from '../fields.ts';
 import type { Handler } from '../operation.ts';
 import { TimeLeft } from '../time-left.ts';
 import { compareOf } from './comparisons.ts';
@@ -122,7 +123,7 @@ function conflictFailure(
   const cause =
     changed === undefined
       ? `a condition of operation ${operationIndexes} does not hold${stateSuffix}`
-      : `${describeChangedRange(ranges[changed.place] as RangeCondition, changed, revision)}. Read the range again`;
+      : phrase`${describeChangedRange(ranges[changed.place] as RangeCondition, changed, revision)}. Read the range again`;
   const rangeDetails = changed && {
     failed_ranges: changedRanges.map(({ place, version, modRevision }) => ({
       range: place,
@@ -130,7 +131,7 @@ function conflictFailure(
       mod_revision: modRevision,
     })),
   };
-  return conditionFailed('mismatch', `Nothing was changed: ${cause}.`, {
+  return conditionFailed('mismatch', phrase`Nothing was changed: ${cause}.`, {
     extra: { failed: violations, ...rangeDetails, revision },
     http: HTTP_CONFLICT,
   });
@@ -157,6 +158,6 @@ function operationOf(operation: TransactionOperation, index: number): Operation 
     case 'ADD':
       return { kind: 'add', key, by: operation.by, ttlMs: ttlOf(operation) };
     case 'OPERATION_TYPE_UNSPECIFIED':
-      return refuseField(`type of operation ${index} is missing`);
+      return refuse(`The type of operation ${index} is missing.`);
   }
 }
