@@ -22,6 +22,8 @@ export type SchemaResult<Output = unknown> =
 export interface Issue {
   readonly message: string;
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
+  /** Set by this client on an issue whose message already says what to do. */
+  readonly hasRemedy?: true;
 }
 
 export type MaybePromise<Value> = Value | Promise<Value>;
@@ -64,7 +66,7 @@ export function refuseRespelling(
     const digits = typeof given === 'number' && output === String(given) && digitsAt(path);
     if (digits) {
       const message = `the number ${digits} would be read as "${String(given)}": ${STORE_AS_STRING}`;
-      return [{ message, path }];
+      return [{ message, path, hasRemedy: true }];
     }
     if (!childrenOf(given, path.length) || !childrenOf(output, path.length)) return [];
     return Object.entries(given as object).flatMap(([name, child]) =>

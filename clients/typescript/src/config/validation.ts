@@ -120,7 +120,7 @@ function issuesError(issues: readonly Issue[], index: MemberIndex, input: unknow
 function wantsString(issue: Issue, input: unknown): boolean {
   const value = pathOf(issue).reduce((parent, name) => Reflect.get(Object(parent), name), input);
   const isNumber = typeof value === 'number' || typeof value === 'bigint';
-  return isNumber && /\bstring\b/i.test(issue.message) && !issue.message.endsWith(STORE_AS_STRING);
+  return isNumber && /\bstring\b/i.test(issue.message) && !issue.hasRemedy;
 }
 
 /** Freezes plain objects and arrays, at any depth. */

@@ -225,9 +225,9 @@ export async function writeMirrorAction(
   const isTransient = code === RejectCode.featureLevel || code === RejectCode.accessChanged;
   const message = `Nothing was changed: ${detail}.`;
   if (isTransient) return failure('UNAVAILABLE', message);
-  // Apply rejects every action with the same code, so only its text names this cause.
-  const reason = detail.startsWith('the store is not empty') ? 'not-empty' : 'wrong-role';
-  return conditionFailed(reason, message);
+  // Apply refuses to follow for two causes only: a base that is too low, or existing keys.
+  const hasKeys = action.kind === 'follow' && action.base > reply.outcome.revision;
+  return conditionFailed(hasKeys ? 'not-empty' : 'wrong-role', message);
 }
 
 /**
