@@ -9,7 +9,7 @@ const ADA: User = { username: 'ada', roles: [], auth_method: 'password', passwor
 const CREDENTIALS = `Basic ${btoa('ada:secret')}`;
 
 /** Logs in while the rules change: each check of the password is overtaken by the next list of users. */
-async function logInDuring(changes: readonly (readonly User[])[]) {
+async function logInDuring(changes: readonly (readonly User[])[], credentials = CREDENTIALS) {
   const access = new Access(new KvLogger('warn', { write: () => undefined }));
   let checks = 0;
   const rules = () => ({
@@ -28,8 +28,8 @@ async function logInDuring(changes: readonly (readonly User[])[]) {
   };
   const verifiers = { password, ldap: undefined, jwt: undefined };
   const identities = new Identities(access, verifiers, ALL_LOGINS.groupRoles, () => undefined);
-  await identities.verify(CREDENTIALS);
-  return { answer: identities.admit(CREDENTIALS), checks };
+  await identities.verify(credentials);
+  return { answer: identities.admit(credentials), checks };
 }
 
 test('a wrong password is checked once while the rules stay the same', async () => {
@@ -48,4 +48,12 @@ test('a login that new rules overtake three times gets a retryable error', async
     answer: { code: 'UNAVAILABLE' },
     checks: 3,
   });
+});
+
+test.each([
+  ['a-mistyped.token.of-the-store', /^The token is not valid for this store: check/],
+  ['eyJhbGciOiJSUzI1NiJ9.e30.c2ln', /^The token is a JWT.* set jwt.issuer/],
+])('without a JWT provider, the advice for the token %s fits its form', async (token, advice) => {
+  const { answer } = await logInDuring([], `Bearer ${token}`);
+  expect(answer).toMatchObject({ code: 'UNAUTHENTICATED', detail: expect.stringMatching(advice) });
 });

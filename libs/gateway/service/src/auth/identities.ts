@@ -77,6 +77,15 @@ const NO_USER_IN_CERTIFICATE = failure(
   'UNAUTHENTICATED',
   'The client certificate names no user: it needs exactly one common name or SPIFFE ID. A proxy forwards only a SPIFFE ID.',
 );
+const JWT_FORM = /^eyJ[\w-]*\.[\w-]+\.[\w-]*$/;
+const JWT_NOT_CONFIGURED = failure(
+  'UNAUTHENTICATED',
+  'The token is a JWT, but this gateway is not configured for JWTs: log in another way, or set jwt.issuer, jwt.audience and jwt.keys.',
+);
+const WRONG_TOKEN = failure(
+  'UNAUTHENTICATED',
+  'The token is not valid for this store: check that it is complete and current.',
+);
 const WRONG_PASSWORD = failure('UNAUTHENTICATED', 'The username or the password is wrong.');
 const EXPIRED = failure('UNAUTHENTICATED', 'The credentials have expired. Send new ones.');
 const OVERRIDDEN = failure(
@@ -444,11 +453,7 @@ export class Identities {
 
   async #checkJwt(token: string): Promise<Authenticated | Failure> {
     const { jwt } = this.#verifiers;
-    if (jwt === undefined) {
-      const detail =
-        'The token is not valid for this store, and this gateway is not configured for JWTs: set jwt.issuer, jwt.audience and jwt.keys.';
-      return failure('UNAUTHENTICATED', detail);
-    }
+    if (jwt === undefined) return JWT_FORM.test(token) ? JWT_NOT_CONFIGURED : WRONG_TOKEN;
     const verified = await jwt(token);
     if (isFailure(verified)) return verified;
     const { username, groups, whyNoGroups, validUntilMs } = verified;
