@@ -5,6 +5,7 @@ import { STANDALONE_FOLDER } from '@kvstore/config';
 import {
   type LogPosition,
   type LogTimeMs,
+  plural,
   programLine,
   type Revision,
   shellWord,
@@ -106,7 +107,7 @@ function levelText({ featureLevel: { before, after } }: RecoveryFindings): strin
 function logText(findings: RecoveryFindings, replay: LogReplay | undefined): string {
   if (replay === undefined) return 'not used: writes that only the log had are missing';
   if (replay.entryCount === 0) return 'nothing beyond that';
-  const count = replay.entryCount === 1 ? '1 entry' : `${replay.entryCount} entries`;
+  const count = plural(replay.entryCount, 'entry', 'entries');
   return (
     `${count} beyond that, up to ${stateText(findings)}. All are kept: they may have been acknowledged, ` +
     'though some may be from writes that failed'

@@ -55,7 +55,7 @@ export function testImportAndExport(session: Session): void {
     const lease = await kv.lease('30s');
     await kv.put('a/leased', '', { lease: lease.id });
     const exported = kvstore('export a/');
-    expect(exported.notices).toBe('kvstore: left out 1 keys with a lease\n');
+    expect(exported.notices).toBe('kvstore: left out 1 key with a lease\n');
     await lease.release();
     const before = await kv.getMany(['a/text', 'a/bytes', 'a/json', 'a/packed']);
     await kv.deleteRange('a/');

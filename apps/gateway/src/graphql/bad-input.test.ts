@@ -178,7 +178,7 @@ test('the number of reported errors is limited', async () => {
     JSON.stringify({ query: `{ ${Array.from({ length: 90 }, (_, i) => `no${i}`).join(' ')} }` }),
   );
   expect(errors).toHaveLength(21);
-  expect(errors[20]?.message).toBe('There are 70 more errors.');
+  expect(errors[20]?.message).toBe('The answer omits 70 more errors.');
   const repeated = await post(
     JSON.stringify({ query: `{ ${'key(key: "a") { key } '.repeat(495)} }` }),
   );

@@ -6,6 +6,7 @@
 import { type ErrorCode, type Failure, failure, FailureException } from '@kvstore/contract';
 import { problemOf } from '@kvstore/nest-kit';
 import type { Calls } from '@kvstore/service';
+import { plural } from '@kvstore/std';
 import { GraphQLError, type GraphQLFormattedError } from 'graphql';
 import { withGraphqlNames } from './field-names.ts';
 
@@ -58,7 +59,7 @@ export function responseErrors(
   if (omitted === 0) return shown;
   const failures = errors.slice(ERRORS_MAX).map(graphqlFailureOf);
   const sample = failures.find((each) => each?.code === 'COMMIT_UNKNOWN') ?? failures[0];
-  const detail = `There are ${omitted} more errors.`;
+  const detail = `The answer omits ${plural(omitted, 'more error')}.`;
   const more = sample === undefined ? failure('INTERNAL', detail) : { ...sample, detail };
   return [...shown, responseError(new FailureException(more), calls, requestId)];
 }

@@ -252,7 +252,7 @@ test('the error that counts omitted ones has the code of the first of them', asy
   const fields = Array.from({ length: 22 }, (_, n) => `k${n}: key(key: "a") { text }`);
   const { errors } = await ask(gateway, `{ ${fields.join(' ')} }`);
   expect(errors.at(-1)).toMatchObject({
-    message: 'There are 2 more errors.',
+    message: 'The answer omits 2 more errors.',
     extensions: { code: 'OVERLOADED' },
   });
 });

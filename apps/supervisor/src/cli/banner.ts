@@ -1,6 +1,6 @@
 /** The banner that the command prints when the cluster is ready. */
 import { certifiedOrigin } from '@kvstore/outbound';
-import { certificateOption, shellWord, tokenOption } from '@kvstore/std';
+import { certificateOption, plural, shellWord, tokenOption } from '@kvstore/std';
 import type { ClusterOptions } from './arguments.ts';
 import { App, type GatewayEntry } from '../files/cluster-file.ts';
 import { clusterCommand } from './cluster-command.ts';
@@ -20,7 +20,7 @@ export function banner(
   const { origin, curlOption } = certifiedOrigin(firstGateway?.http ?? '', firstGateway?.cert_file);
   const nodeCount = processes.filter(({ app }) => app === App.consensus || app === App.node).length;
   const metricsOf = new Map(processes.map(({ name, metrics }) => [name, metrics]));
-  const count = `${counted(nodeCount, 'node')}, ${counted(gateways.length, 'gateway')}`;
+  const count = `${plural(nodeCount, 'node')}, ${plural(gateways.length, 'gateway')}`;
   const curlOptions =
     curlOption +
     certificateOption(firstGateway?.ca_file ?? firstGateway?.cert_file) +
@@ -29,7 +29,7 @@ export function banner(
   const addGatewayHint = layout === 'services' ? 'add gateway, ' : '';
   return [
     `kvstore cluster ${cluster} is ready after ${seconds.toFixed(1)} s: ${count}, ` +
-      `${nats.length === 0 ? '' : `${counted(nats.length, 'nats-server')}, `}data in ${dataDir}`,
+      `${nats.length === 0 ? '' : `${plural(nats.length, 'nats-server')}, `}data in ${dataDir}`,
     // A gateway that is part of a node's process is listed under the node's name.
     ...gateways.map(
       ({ name, node = name, http, grpc, etcd }) =>
@@ -49,8 +49,4 @@ export function banner(
 function clientOption(client: GatewayEntry['client']): string {
   if (client === undefined) return '';
   return `--cert ${shellWord(client.cert_file)} --key ${shellWord(client.key_file)} `;
-}
-
-function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }

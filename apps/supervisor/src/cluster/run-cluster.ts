@@ -6,7 +6,7 @@
  * While the cluster runs, this process also serves other `kvstore cluster` commands on a control
  * socket. They start and stop processes, add and remove nodes and gateways, and upgrade.
  */
-import { assertNever, crash } from '@kvstore/std';
+import { assertNever, crash, plural } from '@kvstore/std';
 import { relative } from 'node:path';
 import { oddFolderNotice, unservedDataWarning } from '@kvstore/config';
 import type { ClusterOptions, Environment } from '../cli/arguments.ts';
@@ -152,7 +152,7 @@ function storedOrFoundingMembers(
   const count = stored.numbers.length;
   if (nodes === undefined || nodes === count) return stored;
   throw new CommandError(
-    `${dataDir} holds a cluster of ${count} ${count === 1 ? 'node' : 'nodes'}: leave --nodes out, or use another ` +
+    `${dataDir} holds a cluster of ${plural(count, 'node')}: leave --nodes out, or use another ` +
       '--data-dir; once it runs, `add` and `remove` change their number',
   );
 }

@@ -8,7 +8,7 @@
  * counts as abandoned.
  */
 import * as z from 'zod';
-import { assert } from '@kvstore/std';
+import { assert, plural } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import { keyOf } from '../objects/backup-key.ts';
 import {
@@ -72,7 +72,7 @@ export class BackupRecords {
     if (missing.length > 0) {
       throw new BackupError(
         'NOT_FOUND',
-        `${missing.length} files of the backup ${record.id} are gone from ${this.#folder.target.name}`,
+        `${plural(missing.length, 'file')} of the backup ${record.id} ${missing.length === 1 ? 'is' : 'are'} gone from ${this.#folder.target.name}`,
         'Run the backup again. Check whether something else deletes objects there, such as a lifecycle rule.',
       );
     }

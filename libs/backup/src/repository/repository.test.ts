@@ -113,7 +113,7 @@ describe('backups', () => {
     await repository.backups.writeInProgressMarker(record.id, contents.map(sha256Of), 0);
     await repository.files.put(sha256Of('manifest'), partsOf(Buffer.from('manifest')));
     await expect(repository.backups.finish(record)).rejects.toThrow(
-      refused('NOT_FOUND', '1 files'),
+      refused('NOT_FOUND', '1 file of'),
     );
     expect((await repository.backups.list()).backups).toEqual([]);
     await expect(repository.backups.read(record.id)).rejects.toThrow(refused('NOT_FOUND', ''));

@@ -1,5 +1,6 @@
 /** Checks, before the first change, that a restore does what its user has meant. */
 import type { RestoreRequest } from '@kvstore/contract';
+import { plural } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import type { RestorePlan } from './restore-plan.ts';
 
@@ -10,7 +11,7 @@ export function expectConfirmed({ counts, digest }: Found, { expectedPlan }: Res
   if (expectedPlan === undefined || expectedPlan === digest) return;
   throw new BackupError(
     'PLAN_CHANGED',
-    `the restore would make other changes than its dry run found: it would now write ${keysText(counts.writtenKeys)} and delete ${keysText(counts.deletedKeys)}`,
+    `the restore would make other changes than its dry run found: it would now write ${plural(counts.writtenKeys, 'key')} and delete ${plural(counts.deletedKeys, 'key')}`,
     'Make a new dry run, and confirm that. If the changes keep differing, stop the clients that write there.',
   );
 }
@@ -37,11 +38,7 @@ export function checkEmptySource(
   if (deletedKeys === 0 || kind === 'restore-preview' || expectedPlan !== undefined) return;
   throw new BackupError(
     'EMPTY_SOURCE',
-    `that state of the backup has no keys there, so the restore would only delete ${keysText(deletedKeys)}`,
+    `that state of the backup has no keys there, so the restore would only delete ${plural(deletedKeys, 'key')}`,
     `Choose another state. If you mean that, give \`--plan ${digest}\` on the command line, or \`expected_plan\` in a request.`,
   );
-}
-
-function keysText(count: number): string {
-  return count === 1 ? '1 key' : `${count} keys`;
 }

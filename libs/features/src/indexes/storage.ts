@@ -2,6 +2,7 @@
 import type { OwnWork } from '@kvstore/contract';
 import type { Labels, MetricRegistry } from '@kvstore/metrics';
 import type { Replica } from '@kvstore/replica';
+import { plural } from '@kvstore/std';
 import type { StorageFeature } from '../storage-feature.ts';
 import { type IndexSummary, IndexTable } from './apply/index-table.ts';
 
@@ -22,7 +23,7 @@ function workOf({ summaries, nextToDrop }: IndexTable): readonly OwnWork[] {
     .filter(({ phase }) => phase === 'building')
     .map(({ namespace, name, rows }) => ({
       name: `the build of the index ${name} in the namespace ${namespace}`,
-      remedy: `\`kvstore index remove ${name} -n ${namespace}\` cancels it, and removes the rows of the ${rows} keys that it has indexed.`,
+      remedy: `\`kvstore index remove ${name} -n ${namespace}\` cancels it, and removes the rows of the ${plural(rows, 'key')} that it has indexed.`,
     }));
   return nextToDrop === undefined ? builds : [...builds, DROP];
 }

@@ -21,6 +21,7 @@
  * does, and removing records after the last anchor. The verdict says where each chain begins, and
  * up to where it is anchored.
  */
+import { plural } from '@kvstore/std';
 import type { Anchor } from './anchors.ts';
 import { type AuditKey, type ChainName, KEY_ID_LENGTH, RECORD_START } from './record.ts';
 
@@ -238,7 +239,7 @@ class Verifier {
       this.#addFault(`${place}: records before this one were removed or moved`);
     } else if (offset < record.offset) {
       this.#addFault(
-        `${place}: ${record.offset - offset} bytes before this record were removed or moved`,
+        `${place}: ${plural(record.offset - offset, 'byte before this record was', 'bytes before this record were')} removed or moved`,
       );
     }
   }

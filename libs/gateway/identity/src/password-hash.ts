@@ -4,6 +4,7 @@
  * Only `N` and `p` may vary: `r` is always 8.
  */
 import { randomBytes, scrypt, scryptSync, timingSafeEqual } from 'node:crypto';
+import { plural } from '@kvstore/std';
 
 /** A low-memory choice among the parameters that OWASP recommends: 16 MiB for each hash in progress. */
 const COST = { N: 16_384, r: 8, p: 5 } as const;
@@ -37,7 +38,7 @@ const HASH_FORMAT = /^scrypt\$([1-9]\d{0,4})\$8\$([1-9]\d?)\$([\w-]{22})\$([\w-]
 export function whyPasswordIsInvalid(password: string): string | undefined {
   const bytes = Buffer.byteLength(password);
   if (bytes < PASSWORD_BYTES_MIN)
-    return `has ${bytes} bytes, and needs at least ${PASSWORD_BYTES_MIN}`;
+    return `has ${plural(bytes, 'byte')}, and needs at least ${PASSWORD_BYTES_MIN}`;
   if (bytes > PASSWORD_BYTES_MAX)
     return `has ${bytes} bytes, and may have at most ${PASSWORD_BYTES_MAX}`;
   return undefined;

@@ -2,6 +2,7 @@
  * Parses the token file of a store. It has one token, or two during a rotation, each on its own
  * line. Surrounding spaces, empty lines and the style of line endings are ignored.
  */
+import { plural } from './plural.ts';
 import { DecodeError } from './bytes.ts';
 import { decodeText } from './text.ts';
 
@@ -49,7 +50,7 @@ function faultOf(token: string, lengthMax: number): string | undefined {
   if (/\s/.test(token)) return 'contains a space: write only the token, without "Bearer"';
   if (!VISIBLE.test(token)) return 'has a character that is not allowed in an HTTP header';
   if (token.length < LENGTH_MIN) {
-    return `has ${token.length} characters, but a token needs at least ${LENGTH_MIN}`;
+    return `has ${plural(token.length, 'character')}, but a token needs at least ${LENGTH_MIN}`;
   }
   return token.length > lengthMax ? `has more than ${lengthMax} characters` : undefined;
 }

@@ -10,7 +10,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { Anchor, Verdict } from '@kvstore/audit';
 import { type Arguments, FORMER_SECRET_INFIX, UsageError } from '@kvstore/config';
-import { DecodeError, decodeLine, systemCodeOf } from '@kvstore/std';
+import { DecodeError, decodeLine, plural, systemCodeOf } from '@kvstore/std';
 import { CommandError } from '../../command-error.ts';
 import { escapeControls, notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
@@ -82,7 +82,7 @@ async function printVerdict(verdict: Verdict, { output }: Session): Promise<void
   else {
     await output.printRows(chains.map((chain) => ({ ...chain, anchored: chain.anchored ?? 'no' })));
     const lines = [...notes.map((note) => `note: ${note}`), ...faults];
-    if (faults.length === 0) lines.push(`${records} records are intact`);
+    if (faults.length === 0) lines.push(`${plural(records, 'record is', 'records are')} intact`);
     await output.write(lines.map((line) => `${escapeControls(line)}\n`).join(''));
   }
   const dropped = chains.reduce((sum, chain) => sum + chain.dropped, 0);

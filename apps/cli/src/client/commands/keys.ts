@@ -6,7 +6,7 @@ import {
   UsageError,
   parseWholeNumber,
 } from '@kvstore/config';
-import { JSON_TYPE } from '@kvstore/std';
+import { JSON_TYPE, plural } from '@kvstore/std';
 import { CommandError } from '../../command-error.ts';
 import type { Entry, PutOptions, WriteConditions } from '@kvstore/client';
 import { checkDeletedPrefix } from '@kvstore/client/folders';
@@ -97,7 +97,7 @@ export function rowOf(entry: Entry, { isJson }: { readonly isJson: boolean }): R
 /** The value as a table shows it: its text, or only its size if it is binary or the reply omitted it. */
 export function valueForTable(entry: Entry): string {
   const isShown = entry.hasValue && entry.toJSON().encoding !== 'base64';
-  return isShown ? entry.text() : `(${entry.size} bytes)`;
+  return isShown ? entry.text() : `(${plural(entry.size, 'byte')})`;
 }
 
 const put: ClientCommand = {

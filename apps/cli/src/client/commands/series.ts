@@ -6,6 +6,7 @@ import {
   type SeriesReadOptions,
 } from '@kvstore/client';
 import { type Arguments, UsageError } from '@kvstore/config';
+import { plural } from '@kvstore/std';
 import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
@@ -145,7 +146,7 @@ const importFile: ClientCommand = {
       }
     }).catch((error: unknown) => {
       if (imported.samples === 0) throw error;
-      const done = `${imported.samples} samples were appended, and it is safe to run the command again`;
+      const done = `${plural(imported.samples, 'sample was', 'samples were')} appended, and it is safe to run the command again`;
       if (isUnknownOutcome(error)) failAfter(`at least ${done}`, error);
       throw new CommandError(`only ${done}: ${causeOf(error)}`);
     });

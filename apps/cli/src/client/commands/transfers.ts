@@ -11,6 +11,7 @@
  * machine's (`isLocal`).
  */
 import { type Arguments, type Options, UsageError } from '@kvstore/config';
+import { plural } from '@kvstore/std';
 import { CommandError } from '../../command-error.ts';
 import { type Entry, type KvClient, KvError } from '@kvstore/client';
 import { notice } from '../../terminal.ts';
@@ -98,7 +99,7 @@ const exportKeys: ClientCommand = {
     };
     await output.printJsonLines(exportLines(), (line) => line);
     progress.end();
-    if (leasedCount > 0) notice(`left out ${leasedCount} keys with a lease`);
+    if (leasedCount > 0) notice(`left out ${plural(leasedCount, 'key')} with a lease`);
   },
 };
 
@@ -248,7 +249,9 @@ const importKeys: ClientCommand = {
       notice(`${path === '-' ? 'standard input' : path} has no keys`);
     const clockNote = clock.isLocal ? ', by the clock of this machine' : '';
     if (expiredCount > 0)
-      notice(`left out ${expiredCount} keys that have expired since the file was made${clockNote}`);
+      notice(
+        `left out ${plural(expiredCount, 'key that has', 'keys that have')} expired since the file was made${clockNote}`,
+      );
     await output.printRows([
       { written: progress.count, existed: existingCount, leased: leasedCount },
     ]);

@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { Content } from '@kvstore/client/folders';
 import { differingAttributes, type Attribute } from '@kvstore/client/states';
-import { kindOfType } from '@kvstore/std';
+import { kindOfType, plural } from '@kvstore/std';
 import { escapeControls } from '../../terminal.ts';
 import type { Row } from '../output.ts';
 
@@ -96,7 +96,7 @@ function isJson({ contentType }: Content): boolean {
 
 /** Text has quotes, which tell `"80"` from `80`. */
 function inlineOf(content: Content): string {
-  if (!isText(content)) return `<${content.bytes.length} bytes>`;
+  if (!isText(content)) return `<${plural(content.bytes.length, 'byte')}>`;
   const text = Buffer.from(content.bytes).toString();
   return isJson(content) ? text : JSON.stringify(text);
 }

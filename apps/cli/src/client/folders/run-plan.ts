@@ -8,6 +8,7 @@ import {
   type Risk,
 } from '@kvstore/client/folders';
 import { type Arguments, type Options, UsageError } from '@kvstore/config';
+import { plural } from '@kvstore/std';
 import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';
 import { ExitCode } from '../exit-codes.ts';
@@ -44,17 +45,17 @@ export async function runPlan(
   const showsValues = given.has('values') || process.stdout.isTTY;
   for (const change of changes) await printChange(output, change, showsValues);
   const leased = [...leasedKeys, ...(leasedCount > leasedKeys.length ? ['…'] : [])].join(', ');
-  if (leasedCount > 0) notice(`left alone: ${keys(leasedCount)} with a lease (${leased})`);
+  if (leasedCount > 0) notice(`left alone: ${plural(leasedCount, 'key')} with a lease (${leased})`);
   if (extraCount > 0)
-    notice(`left alone: ${keys(extraCount)} only in ${prefix}, which --prune deletes`);
+    notice(`left alone: ${plural(extraCount, 'key')} only in ${prefix}, which --prune deletes`);
   if (changes.length === 0) return printSummary(output, plan, plan.revision);
   const refused = plan.risks.filter((risk) => !given.has(flagOf(risk)));
   const isPreview = given.has('dry-run') || given.has('check');
   if (isPreview && refused.length > 0) notice(`warning: ${describeRisks(refused)}`);
   if (given.has('dry-run'))
-    return notice(`${prefix} differs in ${keys(changes.length)}. Nothing was changed`);
+    return notice(`${prefix} differs in ${plural(changes.length, 'key')}. Nothing was changed`);
   if (given.has('check')) {
-    const message = `${prefix} differs in ${keys(changes.length)}. Nothing was changed`;
+    const message = `${prefix} differs in ${plural(changes.length, 'key')}. Nothing was changed`;
     throw new CommandError(message, ExitCode.unmet, 'CONDITION_FAILED');
   }
   if (refused.length > 0) throw new UsageError(`nothing was changed: ${describeRisks(refused)}`);
@@ -92,8 +93,4 @@ function printSummary(output: Output, { changes }: FolderPlan, revision: number)
       ? 'nothing to change\n'
       : `revision ${revision}: ${created} created, ${updated} updated, ${deleted} deleted\n`,
   );
-}
-
-function keys(count: number): string {
-  return count === 1 ? '1 key' : `${count} keys`;
 }

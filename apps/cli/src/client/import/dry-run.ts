@@ -1,6 +1,6 @@
 /** `--dry-run`: takes the place of the writer, and shows the first records as they would be stored. */
 import { isUtf8 } from 'node:buffer';
-import { BYTES_TYPE } from '@kvstore/std';
+import { BYTES_TYPE, plural } from '@kvstore/std';
 import { notice } from '../../terminal.ts';
 import type { Output, Row } from '../output.ts';
 import type { Imported } from './imported.ts';
@@ -28,7 +28,7 @@ export class DryRun {
   async report(output: Output): Promise<void> {
     await output.printRows(this.#shown);
     if (this.#leftOut > 0)
-      notice(`left out ${this.#leftOut} keys that had a lease or have expired`);
+      notice(`left out ${plural(this.#leftOut, 'key')} that had a lease or had expired`);
     notice(`dry run: nothing was written; keys to import: ${this.#count}`);
   }
 }

@@ -14,6 +14,7 @@
 import type { Sample } from '@kvstore/client';
 import { UsageError } from '@kvstore/config';
 import { Limits } from '@kvstore/contract';
+import { plural } from '@kvstore/std';
 import { describeSentinel, remedyForText } from '../csv/column.ts';
 import type { Row } from '../csv/csv-file.ts';
 import {
@@ -117,7 +118,7 @@ class SampleFile {
     const { decimalMark, rowCount } = await this.#checkTimes();
     const sampleCount = await this.#checkValues(decimalMark);
     const skipped = rowCount - sampleCount;
-    if (skipped > 0) this.#options.warn(`left out ${skipped} rows without a value`);
+    if (skipped > 0) this.#options.warn(`left out ${plural(skipped, 'row')} without a value`);
     this.#warnOfTimes();
     // The third pass. A full batch is flushed only before another sample is added, so this array
     // ends up empty only if the file has no samples.

@@ -38,7 +38,7 @@ import {
   type Stamp,
   stampTags,
 } from '@kvstore/state-machine';
-import { parseTime } from '@kvstore/std';
+import { parseTime, plural } from '@kvstore/std';
 import { blockKey, HOUR_MS, seriesKeyPrefix, spanOf } from './block-key.ts';
 import { BlockScan, LINEARIZABLE_FIELDS, type StoredBlock } from './block-scan.ts';
 import { BLOCK_CONTENT_TYPE, encodeBlock, type Sample, uniqueSalt } from './block.ts';
@@ -76,7 +76,7 @@ export const deleteSamples: Handler<'SeriesDelete'> = async (request, context) =
     const { deleted } = deletion;
     if (deleted === 0) return deletionRefusal(request.name, error.failure);
     // The original failure alone would wrongly say that nothing was written.
-    const detail = `${deleted} samples were deleted, but others may remain: send the request again. ${error.failure.detail}`;
+    const detail = `${plural(deleted, 'sample was', 'samples were')} deleted, but others may remain: send the request again. ${error.failure.detail}`;
     return failure('COMMIT_UNKNOWN', detail, { extra: { deleted } });
   }
 };

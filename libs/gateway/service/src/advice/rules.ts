@@ -12,7 +12,7 @@
 import { type NodeStatus, workLimitView } from '@kvstore/cluster-client';
 import type { StorageMemory } from '@kvstore/contract';
 import { MINUTE_SECONDS } from '@kvstore/metrics';
-import { sizeText } from '@kvstore/std';
+import { plural, sizeText } from '@kvstore/std';
 import type { SampledKeys } from '../access/guard/key-monitor.ts';
 
 export interface ClusterObservations {
@@ -319,7 +319,7 @@ function hotKeyAdvice({ hotKeys: { keys, seconds } }: ClusterObservations): read
     .filter(({ reads, writes }) => reads >= readsMin && reads >= READS_PER_WRITE * writes)
     .slice(0, HOT_KEYS_MAX)
     .map(({ namespace, key, reads, writes }) => ({
-      evidence: `${JSON.stringify(key)} in the namespace ${namespace} had ${reads} reads and ${writes} writes in ${seconds} s at this gateway`,
+      evidence: `${JSON.stringify(key)} in the namespace ${namespace} had ${plural(reads, 'read')} and ${plural(writes, 'write')} in ${seconds} s at this gateway`,
       option: 'watch',
       value: JSON.stringify(key),
       remedy: 'Have readers cache the value and watch the key, if they can tolerate a brief lag.',

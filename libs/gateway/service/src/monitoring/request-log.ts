@@ -10,6 +10,7 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { RequestCode } from '@kvstore/metrics';
+import { plural } from '@kvstore/std';
 
 export type Protocol = 'rest' | 'grpc' | 'graphql' | 'etcd';
 
@@ -111,6 +112,9 @@ export class RequestLog {
     const suppressed = this.#warningsThisSecond - this.#linesMax;
     this.#warningsThisSecond = 0;
     if (suppressed > 0)
-      this.#log.event('warn', `${suppressed} more requests were slow or failed in this second`);
+      this.#log.event(
+        'warn',
+        `${plural(suppressed, 'more request was', 'more requests were')} slow or failed in this second`,
+      );
   }
 }

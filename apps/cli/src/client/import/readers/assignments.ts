@@ -1,4 +1,5 @@
 /** In `.env` and `.properties` files, a name may be assigned again, and its last value wins. */
+import { plural } from '@kvstore/std';
 import { quoted } from '../../quoted.ts';
 import { type Imported, Unreadable } from '../imported.ts';
 
@@ -24,6 +25,8 @@ export function lastAssignments(
       throw new Unreadable(place, `the file may have at most ${NAMES_MAX} names: split it`);
   }
   if (replacedCount > WARNINGS_MAX)
-    warn(`${replacedCount - WARNINGS_MAX} more values are replaced by later lines`);
+    warn(
+      `${plural(replacedCount - WARNINGS_MAX, 'more value is', 'more values are')} replaced by later lines`,
+    );
   return lastByKey.values();
 }

@@ -23,7 +23,7 @@ import {
   decodeKey,
 } from '@kvstore/service';
 import type { IndexField, IndexQuery, ValueRecord } from '@kvstore/state-machine';
-import { phrase } from '@kvstore/std';
+import { phrase, plural } from '@kvstore/std';
 import { fieldText, whyIndexSpecIsInvalid, parseField } from '../../apply/index-definition.ts';
 import {
   readIndexPage,
@@ -155,7 +155,7 @@ function leftOutWarning(
   if (leftOut === 0) return undefined;
   const fields = spec.fields.map(fieldText);
   if (leftOut !== undefined) {
-    return `Nodes may be missing: the index leaves out ${leftOut} ${leftOut === 1 ? 'key' : 'keys'} without ${fields.join(' or ')}.`;
+    return `Nodes may be missing: the index leaves out ${plural(leftOut, 'key')} without ${fields.join(' or ')}.`;
   }
   // This index has no count of left-out keys, so warn in general terms. Fields that `eq` filters by
   // need no warning, because an edge without them would not be followed anyway.
@@ -171,7 +171,7 @@ function limitsOf({ depth, limit, start }: RequestOf<'Traverse'>) {
   if (start.length === 0 || start.length > Math.min(nodes, START_NODES_MAX)) {
     refuseField(
       'start',
-      phrase`has ${start.length} nodes, but must have 1 to ${START_NODES_MAX}, and no more than {limit}`,
+      phrase`has ${plural(start.length, 'node')}, but must have 1 to ${START_NODES_MAX}, and no more than {limit}`,
     );
   }
   return { depth: depth || DEPTH_MAX, nodes };

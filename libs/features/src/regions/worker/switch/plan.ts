@@ -5,6 +5,7 @@
  */
 import type { MirrorPlan } from '@kvstore/api';
 import type { MirrorState } from '@kvstore/state-machine';
+import { plural } from '@kvstore/std';
 import { decodeSink, PULL } from '../../../feed/api/index.ts';
 import { SINK_KIND } from '../../../feed/apply/index.ts';
 import { commonRevisionOf } from '../mirror/divergence.ts';
@@ -50,7 +51,8 @@ export async function planSwitch(
   const demotionRevision = source.role === 'demoted' ? source.changed_revision : undefined;
   const backlogWarnings = describeBacklogs(sinks, demotionRevision ?? revisionAtListing(sinks));
   const waits = await describeUnfinishedIndexes(client, peer);
-  if (lagOf(state) > 0) waits.push(`${lagOf(state)} revisions are not copied yet.`);
+  if (lagOf(state) > 0)
+    waits.push(`${plural(lagOf(state), 'revision is', 'revisions are')} not copied yet.`);
   const destinationWarnings = missingDestinationWarnings(sinks, destinations);
   return skipsSinks
     ? { waits_for: waits, would_lose: [...backlogWarnings, ...destinationWarnings, LEASES_WARNING] }

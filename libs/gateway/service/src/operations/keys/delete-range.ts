@@ -7,7 +7,7 @@ import type { ReplyOf } from '@kvstore/api';
 import type { RequestStep } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import type { DeleteRangeCommand } from '@kvstore/state-machine';
-import type { Revision } from '@kvstore/std';
+import { plural, type Revision } from '@kvstore/std';
 import { checkIdempotencyKey } from '../../kv/kv-input.ts';
 import { namespaceOf, refuseField } from '../fields.ts';
 import { boundsOf } from './bounds.ts';
@@ -57,6 +57,6 @@ export const deleteRange: Handler<'DeleteRange'> = async (request, context) => {
 /** Reports a partial deletion. The original failure would claim that nothing was written. */
 function partlyDeleted({ detail }: Failure, totals: ReplyOf<'DeleteRange'>): Failure {
   const deleted = totals.deleted ?? 0;
-  const message = `${deleted} keys were deleted, but others may remain: repeat the request. ${detail}`;
+  const message = `${plural(deleted, 'key was', 'keys were')} deleted, but others may remain: repeat the request. ${detail}`;
   return failure('COMMIT_UNKNOWN', message, { extra: { deleted } });
 }
