@@ -107,6 +107,7 @@ export {
 } from './operations/listings/cursor.ts';
 export { checksumOf, entryOf, storedChecksumOf, decodeKey } from './operations/entry.ts';
 export {
+  boundOf,
   bytesOf,
   checkedCount,
   validatedNamespace,
@@ -119,7 +120,7 @@ export {
 export { namedChanges } from './operations/named-changes.ts';
 export { historyCursor } from './operations/listings/history.ts';
 export { type ListMessage, ListPage, type StoredEntries } from './operations/listings/list-page.ts';
-export { boundOf, entryCursors, unpinListCursor } from './operations/listings/list.ts';
+export { entryCursors, unpinListCursor } from './operations/listings/list.ts';
 export type {
   Call,
   DeclaredName,
@@ -188,7 +189,7 @@ export {
   eventsOf,
 } from './watch/shown-revision.ts';
 export type { WatchConnection, WatchOutput } from './watch/watch-output.ts';
-export { type LiveQueryResolver, watchBoundOf, type WatchCall } from './watch/watch-target.ts';
+export { type LiveQueryResolver, type WatchCall } from './watch/watch-target.ts';
 export { Watches } from './watch/watches.ts';
 export { Watching } from './watch/watching.ts';
 export { openSharedState } from './threads/open-shared-state.ts';

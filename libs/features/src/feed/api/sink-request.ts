@@ -2,11 +2,11 @@
 import { Definitions, LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, FailureException, isFailure, orThrow, refuse } from '@kvstore/contract';
 import {
+  boundOf,
   requireStoreId,
   validatedNamespace,
   type OperationContext,
   TimeLeft,
-  watchBoundOf,
 } from '@kvstore/service';
 import type { FoundDefinition, RetentionStatus } from '@kvstore/state-machine';
 import { isNodeId, type Revision } from '@kvstore/std';
@@ -111,7 +111,7 @@ export class SinkRequest {
 export function rangeOf(request: { only_namespace: string; prefix: string }): FeedRange {
   const { only_namespace: namespace, prefix } = request;
   // Called only to validate the prefix.
-  watchBoundOf('prefix', prefix);
+  boundOf({ prefix }, 'prefix');
   if (!namespace && !prefix) return { namespace: '', prefix };
   return { namespace: validatedNamespace({ namespace }), prefix };
 }

@@ -1,9 +1,17 @@
 /** Converts request fields that several operations share. Throws `FailureException`. */
 import { type Conditions, type Consistency as ConsistencyName, hasNames } from '@kvstore/api';
 import type { Consistency, DeleteRequest, QueryOptions } from '@kvstore/cluster-client';
-import { orThrow, refuse } from '@kvstore/contract';
+import { Limits, orThrow, refuse } from '@kvstore/contract';
 import type { Condition, Content, Tag } from '@kvstore/state-machine';
-import { aboutField, isCount, type Phrase, phrase, revision, type Revision } from '@kvstore/std';
+import {
+  aboutField,
+  encodeUtf8,
+  isCount,
+  type Phrase,
+  phrase,
+  revision,
+  type Revision,
+} from '@kvstore/std';
 import {
   checkNamespace,
   DEFAULT_CONTENT_TYPE,
@@ -48,6 +56,19 @@ export function validatedNamespace(request: { readonly namespace: string }): str
 /** The codec has already checked that the text is well-formed. */
 export function bytesOf(text: string | Uint8Array): Uint8Array {
   return typeof text === 'string' ? Buffer.from(text) : text;
+}
+
+/** Returns the bytes of a request field that holds a key or part of one. */
+export function boundOf<Name extends string>(
+  request: Readonly<Record<Name, string>>,
+  name: Name,
+): Uint8Array {
+  const bytes = encodeUtf8(request[name]);
+  if (bytes.length <= Limits.keyBytesMax) return bytes;
+  return refuseField(
+    name,
+    `has ${bytes.length} bytes: the maximum key length is ${Limits.keyBytesMax}`,
+  );
 }
 
 const NO_CONDITIONS: readonly Condition[] = [];

@@ -1,11 +1,17 @@
 /** Validates a `Watch` request and converts it to a `WatchTarget`. Throws `FailureException`. */
 import type { StreamRequestOf } from '@kvstore/api';
 import type { Consistency, KvCluster, WatchRange } from '@kvstore/cluster-client';
-import { Limits, orThrow, refuse } from '@kvstore/contract';
+import { orThrow, refuse } from '@kvstore/contract';
 import { isCount, type LogTimeMs, phrase, type Revision } from '@kvstore/std';
 import { checkKey } from '../kv/kv-input.ts';
 import { leaseIdOf } from '../operations/coordination/leases.ts';
-import { bytesOf, consistencyOf, validatedNamespace, refuseField } from '../operations/fields.ts';
+import {
+  boundOf,
+  bytesOf,
+  consistencyOf,
+  validatedNamespace,
+  refuseField,
+} from '../operations/fields.ts';
 import { readTimeOf } from '../operations/time-field.ts';
 import type { StoreIdentity } from '../status/store-identity.ts';
 import type { RetainedOperation } from './watch-share.ts';
@@ -142,10 +148,10 @@ function rangeOf(request: StreamRequestOf<'Watch'>): WatchRange {
   const selectors = [key !== '', prefix !== '', isRange].filter(Boolean);
   if (selectors.length > 1) refuse(ONE_RANGE);
   if (isRange) {
-    const to = end === '' ? undefined : watchBoundOf('end', end);
-    return { namespace, kind: 'range', from: watchBoundOf('start', start), to };
+    const to = end === '' ? undefined : boundOf({ end }, 'end');
+    return { namespace, kind: 'range', from: boundOf({ start }, 'start'), to };
   }
-  if (key === '') return { namespace, kind: 'prefix', prefix: watchBoundOf('prefix', prefix) };
+  if (key === '') return { namespace, kind: 'prefix', prefix: boundOf({ prefix }, 'prefix') };
   const bytes = bytesOf(key);
   orThrow(checkKey(bytes));
   return { namespace, kind: 'key', key: bytes };
@@ -194,13 +200,4 @@ function liveQueryOf(request: WatchCall, range: WatchRange): LiveQuery | undefin
   if (range.kind !== 'prefix')
     refuse('A watch of an index accepts prefix, but not key, start or end.');
   return { namespace: range.namespace, prefix: range.prefix, index, eq, from, to, reverse };
-}
-
-export function watchBoundOf(name: string, text: string): Uint8Array {
-  const bytes = bytesOf(text);
-  if (bytes.length <= Limits.keyBytesMax) return bytes;
-  return refuseField(
-    name,
-    `has ${bytes.length} bytes: the maximum key length is ${Limits.keyBytesMax}`,
-  );
 }

@@ -10,9 +10,9 @@
  * A request can also ask for only the number of keys (`count_only`), or for a sample (`every`).
  */
 import type { ListRequest } from '@kvstore/api';
-import { failure, FailureException, Limits } from '@kvstore/contract';
+import { failure, FailureException } from '@kvstore/contract';
 import { RangeItemCursor, type RangeQuery, type RangeResult } from '@kvstore/state-machine';
-import { assert, encodeUtf8, phrase } from '@kvstore/std';
+import { assert, phrase } from '@kvstore/std';
 import type { AnswerMemory } from '../../answers/answer-memory.ts';
 import { rangeFootprint } from '../../answers/footprint.ts';
 import {
@@ -23,7 +23,7 @@ import {
   unpinCursor,
 } from './cursor.ts';
 import { decodeKeys } from '../entry.ts';
-import { validatedNamespace, namespaceOf, readOptionsOf, refuseField } from '../fields.ts';
+import { boundOf, validatedNamespace, namespaceOf, readOptionsOf, refuseField } from '../fields.ts';
 import { type ListMessage, ListPage } from './list-page.ts';
 import type { Handler } from '../operation.ts';
 import { PageRoom } from './page-room.ts';
@@ -193,19 +193,6 @@ export function rangeQueryOf(request: ListRequest): RangeQuery {
 function projectionOf(request: ListRequest): RangeQuery['give'] {
   if (request.count_only) return 'count';
   return request.keys_only ? 'keys' : 'entries';
-}
-
-/** Returns the bytes of a request field that holds a key or part of one. Throws `FailureException`. */
-export function boundOf<Name extends string>(
-  request: Readonly<Record<Name, string>>,
-  name: Name,
-): Uint8Array {
-  const bytes = encodeUtf8(request[name]);
-  if (bytes.length <= Limits.keyBytesMax) return bytes;
-  return refuseField(
-    name,
-    `has ${bytes.length} bytes: the maximum key length is ${Limits.keyBytesMax}`,
-  );
 }
 
 /** Returns the parameters that identify a listing. A cursor is valid only for the same parameters. */
