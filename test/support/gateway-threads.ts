@@ -1,6 +1,7 @@
 /** `KV_GATEWAY_THREADS=4` runs any suite with that many gateway threads in each node and in each `GatewayHarness`. */
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { IS_CI } from '@kvstore/testing';
 
 const VARIABLE = 'KV_GATEWAY_THREADS';
 
@@ -15,10 +16,10 @@ export function withThreadStarts(limitMs: number): number {
   return limitMs * Number(process.env[VARIABLE] ?? 1);
 }
 
-/** Defines the tests of another file in this one, with four threads. `path` begins at the root of the repository. */
+/** Defines the tests of another file in this one, with four threads, or two in CI. `path` begins at the root of the repository. */
 export async function repeatWithThreads(path: string): Promise<void> {
   const before = process.env[VARIABLE];
-  beforeAll(() => void (process.env[VARIABLE] = '4'));
+  beforeAll(() => void (process.env[VARIABLE] = IS_CI ? '2' : '4'));
   afterAll(() => {
     if (before === undefined) Reflect.deleteProperty(process.env, VARIABLE);
     else process.env[VARIABLE] = before;

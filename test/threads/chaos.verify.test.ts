@@ -1,4 +1,4 @@
-/** The short chaos run, with four gateway threads. */
+/** The short chaos run, with several gateway threads. */
 import { repeatWithThreads } from '../support/gateway-threads.ts';
 
 await repeatWithThreads('test/chaos/short.verify.test.ts');

@@ -1,4 +1,4 @@
-/** Every case of every operation in every protocol, with four gateway threads. */
+/** Every case of every operation in every protocol, with several gateway threads. */
 import { repeatWithThreads } from '../support/gateway-threads.ts';
 
 await repeatWithThreads('apps/gateway/test/conformance/conformance.test.ts');

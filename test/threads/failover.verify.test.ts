@@ -1,4 +1,4 @@
-/** A standby and its automated failover, with four gateway threads. */
+/** A standby and its automated failover, with several gateway threads. */
 import { repeatWithThreads } from '../support/gateway-threads.ts';
 
 await repeatWithThreads('test/regions/failover/failover.sampled.test.ts');

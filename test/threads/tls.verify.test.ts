@@ -1,4 +1,4 @@
-/** TLS and client certificates, with four gateway threads. */
+/** TLS and client certificates, with several gateway threads. */
 import { repeatWithThreads } from '../support/gateway-threads.ts';
 
 await repeatWithThreads('test/access/tls.test.ts');

@@ -28,7 +28,7 @@ async function restart(
   await cluster.kill(...names);
   whileDown?.();
   await cluster.startAgain(...names);
-  await cluster.untilReady(WAIT_MS);
+  await cluster.untilReady();
 }
 
 async function run(cluster: Cluster, command: string): Promise<string> {

@@ -83,14 +83,14 @@ async function killLeader(cluster: Cluster, dice: Dice): Promise<void> {
   await sleep(dice.below(WRITES_PER_STEP * WRITE_PAUSE_MS));
   await cluster.kill(leader);
   await cluster.startAgain(leader);
-  await cluster.untilReady(WAIT_MS);
+  await cluster.untilReady();
 }
 
 async function restartAll(cluster: Cluster, dice: Dice): Promise<void> {
   const names = cluster.processesOf('consensus', 'storage', 'gateway', 'nats');
   await cluster.kill(...dice.shuffled(names));
   for (const name of dice.shuffled(names)) await cluster.startAgain(name);
-  await cluster.untilReady(WAIT_MS);
+  await cluster.untilReady();
 }
 
 /** One gateway is back long before the quorum. Meanwhile the clocks advance, because recent history cannot be compacted. */
@@ -107,7 +107,7 @@ async function longOutage(cluster: Cluster): Promise<void> {
   const read = await fetch(`${cluster.http[0]}/api/v1/keys/k?timeout=6s`);
   expect(read.status).toBeGreaterThanOrEqual(503);
   await cluster.startAgain(...names.filter((name) => name !== first));
-  await cluster.untilReady(WAIT_MS);
+  await cluster.untilReady();
 }
 
 test.each(eachLayout({ inCi: 'nodes' }))(
