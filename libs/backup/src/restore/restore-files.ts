@@ -6,7 +6,12 @@
  * after a failure, the folder must not be served: the caller ensures that.
  */
 import { randomInt } from 'node:crypto';
-import type { RestoredSettings, RestoreRequest, RestoreState } from '@kvstore/contract';
+import {
+  OPEN_STORE_WARNING,
+  type RestoredSettings,
+  type RestoreRequest,
+  type RestoreState,
+} from '@kvstore/contract';
 import {
   DEFAULT_RETENTION,
   idBaseAfter,
@@ -24,7 +29,7 @@ import {
 import { firstRevisionAfter } from './first-revision.ts';
 import { findLastIssued } from './last-issued.ts';
 import { definitionsIn, pauseWarnings, planDefinitions } from './restore-definitions.ts';
-import { accessWarnings, encryptionWarnings } from './restore-settings.ts';
+import { encryptionWarnings } from './restore-settings.ts';
 import { findSourceCluster, type SourceOptions } from './restore-source.ts';
 import { settingsOf } from './run-restore.ts';
 import { halfRestoredWarnings } from './unfinished-restores.ts';
@@ -122,8 +127,7 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
         ...(source.warnings ?? []),
         ...rebuilt.warnings,
         ...halfRestored,
-        ...accessWarnings(backupSettings, settings, request),
-        ...markWarnings(backupSettings, request),
+        ...accessWarnings(backupSettings, request),
         ...encryptionWarnings(backup, store.storage.keyring !== undefined),
         ...pausedDefinitionWarnings,
         ...levelWarnings(featureLevel),
@@ -134,12 +138,13 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
   }
 }
 
-function markWarnings(
+function accessWarnings(
   backup: Settings,
   { isProtected }: RestoreFilesOptions['request'],
 ): readonly string[] {
   const { isMarked, hasUsers } = protectionOf(backup, 'backup');
-  if (!isMarked || hasUsers || isProtected === true) return [];
+  if (hasUsers || isProtected === true) return [];
+  if (!isMarked) return isProtected === false ? [OPEN_STORE_WARNING] : [];
   return [
     'This store needs credentials, which are not part of a backup. Start it with auth_token_file: a new token works, too.',
   ];

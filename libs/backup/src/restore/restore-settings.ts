@@ -6,7 +6,7 @@
  * Keys that needed credentials still need them afterwards: a full restore ends with the mark that
  * says so, and a partial one is refused by a store that serves everybody.
  */
-import type { RestoredSettings, RestoreRequest } from '@kvstore/contract';
+import type { RestoreRequest } from '@kvstore/contract';
 import { BackupError } from '../backup-error.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
 import type { DefinitionOutcomes } from './restore-definitions.ts';
@@ -37,7 +37,7 @@ export async function restoreSettings(
     // A resumed restore keeps the report from its checkpoint. Its first run may have written the
     // settings already, and the new plan would report them as settings that the cluster had before.
     const report = state.settings ?? { ...outcome, ...definitionOutcomes };
-    progress.update({ settings: report, warnings: accessWarnings(backup, report, request) });
+    progress.update({ settings: report, warnings: [] });
     if (accessRules === undefined && retention === undefined) return;
     // The report must be saved before the first write.
     await progress.save();
@@ -92,22 +92,6 @@ function rulesKeepChanging(): BackupError {
     'the access rules of the cluster keep changing',
     'Stop whatever is changing them, then restore again.',
   );
-}
-
-/**
- * Warns if a store that serves everybody gets keys from a backup with neither users nor the mark.
- * A token may still have protected them: backups from before version 0.7.0 do not record that.
- */
-export function accessWarnings(
-  backup: Settings,
-  { users }: RestoredSettings,
-  { isProtected }: Pick<RestoreRequest, 'isProtected'>,
-): readonly string[] {
-  if (users !== 'none' || isProtected !== false || protectionOf(backup, 'backup').isMarked)
-    return [];
-  return [
-    'These keys are in a store without users, a token or a required client certificate: every client that can connect may read and write them. If they need protection, start the nodes with auth_token_file or tls.client_auth, or create users.',
-  ];
 }
 
 export function encryptionWarnings(

@@ -580,13 +580,6 @@ test('without replace, a key that a client writes first is kept and reported', a
   expect([cluster.keys.get(id)?.contentType, cluster.marks.size]).toEqual(['changed', 0]);
 });
 
-test.each([
-  [false, [expect.stringContaining('every client that can connect')]],
-  [true, []],
-])('a backup without users, into a store with isProtected %s', async (isProtected, warnings) => {
-  expect((await restore({ isProtected })).state.warnings).toEqual(warnings);
-});
-
 describe('of a backup with users', () => {
   const rules = { users: [{ username: 'ann' }], roles: [{ name: 'admin' }] };
   const limits = [{ namespace: 'batch', requests_per_second: 1_000 }];

@@ -261,3 +261,7 @@ export interface BackupReport {
 
 /** The form of a backup's id: its time, and its revision. */
 export const BACKUP_ID = /^\d{8}T\d{6}Z-\d{1,16}$/;
+
+/** A token may have protected the restored keys: backups from before version 0.7.0 do not record that. */
+export const OPEN_STORE_WARNING =
+  'These keys are in a store without users, a token or a required client certificate: every client that can connect may read and write them. If they need protection, start the nodes with auth_token_file or tls.client_auth, or create users.';

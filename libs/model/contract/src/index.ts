@@ -271,7 +271,7 @@ export type {
   StorageUsage,
 } from './usage.ts';
 export type { EncryptionRequest, EncryptionState } from './encryption.ts';
-export { BACKUP_ID } from './backups.ts';
+export { BACKUP_ID, OPEN_STORE_WARNING } from './backups.ts';
 export {
   checkStop,
   findOwnFaultWarning,

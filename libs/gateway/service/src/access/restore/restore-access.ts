@@ -6,7 +6,7 @@
  * gets a ticket when it starts the restore, with which it can still follow the progress here.
  */
 import type { KvCluster } from '@kvstore/cluster-client';
-import { type Failure, isFailure, type RestoreState } from '@kvstore/contract';
+import { type Failure, isFailure, OPEN_STORE_WARNING, type RestoreState } from '@kvstore/contract';
 import type { Authenticator } from '../../auth/authenticator.ts';
 import type { Access } from '../access.ts';
 import { type Lockout, lockoutOf } from '../logins.ts';
@@ -48,11 +48,14 @@ export class RestoreAccess {
    */
   async restoreStateOfTicket(ticket: string, timeoutMs: number): Promise<RestoreState | Failure> {
     const state = await restoreOfTicket(this.#parts.client, ticket, timeoutMs);
-    return isFailure(state) ? state : this.withLockoutWarning(state);
+    return isFailure(state) ? state : this.withAccessWarning(state);
   }
 
-  /** Adds a warning if the restore has closed this gateway, or no restored administrator can log in. */
-  async withLockoutWarning(state: RestoreState): Promise<RestoreState> {
+  /**
+   * Adds a warning if the restore has closed this gateway, the store now serves everybody, or no
+   * restored administrator can log in. The warning is not stored, so it ends with its cause.
+   */
+  async withAccessWarning(state: RestoreState): Promise<RestoreState> {
     const { access, authenticator } = this.#parts;
     const { logins, hasToken = false } = authenticator;
     if (state.phase === 'done' && !this.isProtected) {
@@ -61,6 +64,8 @@ export class RestoreAccess {
       const { closure } = access;
       if (closure !== undefined) return withWarning(state, closure.failure.detail);
     }
+    if (state.settings?.users === 'none' && !this.isProtected && !this.hasUsers)
+      return withWarning(state, OPEN_STORE_WARNING);
     // The token of `auth_token_file` (`hasToken`) always lets an operator back in. If the login
     // methods (`logins`) are not known, all are assumed to work.
     if (state.settings?.users !== 'restored' || hasToken || logins === undefined) return state;
@@ -73,7 +78,7 @@ export class RestoreAccess {
 }
 
 function withWarning(state: RestoreState, warning: string): RestoreState {
-  return { ...state, warnings: [...(state.warnings ?? []), warning] };
+  return { ...state, warnings: [...new Set(state.warnings).add(warning)] };
 }
 
 function warningOf(lockout: Lockout): string {

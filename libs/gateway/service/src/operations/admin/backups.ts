@@ -21,7 +21,7 @@ async function callBackupService(
   const report = await client.admin.backups(request, timeoutMs);
   if (isFailure(report)) return report;
   if (request.kind === 'restore-cancel' && report.refused) return refusalOf(report.refused);
-  const lastRestore = report.restore && (await restoreAccess.withLockoutWarning(report.restore));
+  const lastRestore = report.restore && (await restoreAccess.withAccessWarning(report.restore));
   return { backups: documentOf({ ...report, restore: lastRestore }) };
 }
 

@@ -30,7 +30,7 @@ export const restore: Handler<'Restore'> = async (request, context) => {
   const report = await client.admin.backups(restoreRequest, timeoutMs);
   if (isFailure(report)) return report;
   if (report.refused !== undefined) return refusalOf(report.refused);
-  const state = report.restore && (await restoreAccess.withLockoutWarning(report.restore));
+  const state = report.restore && (await restoreAccess.withAccessWarning(report.restore));
   // Return the ticket only if the backup service has echoed its hash. An older service ignores
   // tickets.
   const acceptedTicket = state?.ticketHash === hash ? ticket : undefined;
