@@ -36,7 +36,7 @@ test.each(['package.json', '..%2Fpackage.json', 'toString', ''])(
 );
 
 (browserPath === undefined ? test.skip : test)(
-  'a browser (chromium in PATH, or CHROME_BIN) writes and reads a key from it, with no fault',
+  'a browser (chromium in PATH, or CHROME_BIN) writes, reads and watches a key from it',
   async () => {
     const browser = await Browser.start();
     try {
@@ -48,6 +48,9 @@ test.each(['package.json', '..%2Fpackage.json', 'toString', ''])(
       expect([stored.text, stored.headers['content-type']]).toEqual(['hello', 'text/plain']);
       expect(await browser.evaluate(execute('Keys-Get'))).toMatch(/^200[^]*hello/);
       expect(browser.faults).toEqual([]);
+      // Ending the watch cancels its request, which counts as a fault.
+      const watch = await browser.evaluate(execute('Changes-Watch', 'prefix', 'gr'));
+      expect(watch).toMatch(/^200[^]*This page ends a watch/);
       const foreign = browser.requested.filter(
         (url) => !/^(data|blob):/.test(url) && !url.startsWith(origin),
       );
@@ -59,7 +62,7 @@ test.each(['package.json', '..%2Fpackage.json', 'toString', ''])(
 );
 
 /** Opens an operation, presses its button, and returns status and body of the answer. */
-function execute(operation: string): string {
+function execute(operation: string, parameter = 'key', example = 'greeting'): string {
   return `(async () => {
     const found = (selector) => new Promise((resolve) => {
       const look = () => {
@@ -71,7 +74,7 @@ function execute(operation: string): string {
     });
     (await found('.opblock-summary-control')).click();
     // The page does not send a request before its example is filled in.
-    await found('[data-param-name=key] input[value=greeting]');
+    await found('[data-param-name=${parameter}] input[value=${example}]');
     (await found('.execute')).click();
     return (await found('.live-responses-table tbody')).innerText;
   })()`;

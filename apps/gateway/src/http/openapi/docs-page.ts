@@ -1,4 +1,5 @@
 /** The page at `/docs`: Swagger UI for `/openapi.json`. */
+import { EVENT_STREAM } from '../accept.ts';
 import type { FramedPage } from '../pages/page-frame.ts';
 
 const STYLE = `
@@ -17,7 +18,29 @@ const STYLE = `
   #api .schemes-server-container, #api .response-col_links { display: none; }
 `;
 
+const WATCH_SECONDS = 5;
+const WATCH_BYTES_MAX = 100_000;
+
 const SCRIPT = `
+  // Swagger UI shows an answer only when it has ended, so this ends a stream of events.
+  const userFetch = async (url, request) => {
+    const answer = await fetch(url, request);
+    if (!answer.headers.get('content-type')?.startsWith('${EVENT_STREAM}')) return answer;
+    const note = ': This page ends a watch after ${WATCH_SECONDS} s. To follow it, use curl -N.\\n\\n';
+    let bytes = 0;
+    const beginning = new TransformStream({
+      start(stream) {
+        stream.enqueue(new TextEncoder().encode(note));
+        setTimeout(() => stream.terminate(), ${WATCH_SECONDS * 1_000});
+      },
+      transform(chunk, stream) {
+        stream.enqueue(chunk);
+        bytes += chunk.length;
+        if (bytes > ${WATCH_BYTES_MAX}) stream.terminate();
+      },
+    });
+    return new Response(answer.body.pipeThrough(beginning), answer);
+  };
   const dark = matchMedia('(prefers-color-scheme: dark)');
   const showColours = () => document.documentElement.classList.toggle('dark-mode', dark.matches);
   dark.addEventListener('change', showColours);
@@ -29,6 +52,7 @@ const SCRIPT = `
     displayRequestDuration: true,
     tryItOutEnabled: true,
     validatorUrl: null,
+    requestInterceptor: (request) => Object.assign(request, { userFetch }),
     defaultModelsExpandDepth: 0,
     onComplete: () => { document.body.dataset.ready = 'yes'; },
   });
