@@ -23,9 +23,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
   const openAs = async (username: string, fragment: string): Promise<void> => {
     await page.open(gateway, fragment);
     await page.click('Log in');
-    await page.fill('User (leave empty for a token)', username);
-    await page.fill('Password or token', PASSWORD);
-    await browser.press('Enter');
+    await page.logIn(username, PASSWORD);
     await page.shows(`${username} Log out`);
   };
   const choose = (revision: number) =>

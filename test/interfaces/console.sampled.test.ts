@@ -62,15 +62,58 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.shows(new RegExp(`${node} voter \\S+ healthy`));
   });
 
-  longTest()('a member is made the leader', async () => {
-    const leader = await cluster.leader();
-    const { node } = cluster.member(cluster.names('consensus').find((name) => name !== leader)!);
+  longTest()(
+    'a member is made the leader, and may be stopped only while the others are up',
+    async () => {
+      const leader = await cluster.leader();
+      const { node } = cluster.member(cluster.names('consensus').find((name) => name !== leader)!);
+      await page.click('Members');
+      await page.click(`Make leader: ${node}`);
+      await page.shows(`${node} was made the leader.`);
+      await page.click(`May I stop it? ${node}`);
+      await page.shows(`${node} may be stopped. ${node} is the leader, so writes pause`);
+      await page.look('members');
+      await cluster.kill(leader);
+      try {
+        await page.shows(new RegExp(`^(?!.*may be stopped).*Do not stop ${node}`));
+        await page.look('members-do-not-stop');
+      } finally {
+        await cluster.startAgain(leader);
+      }
+      await page.shows(`${node} may be stopped.`);
+    },
+  );
+
+  longTest()('adding a member that is not running fails at the first attempt', async () => {
     await page.click('Members');
-    await page.click(`Make leader: ${node}`);
-    await page.shows(`${node} leads.`);
-    await page.click(`May I stop it? ${node}`);
-    await page.shows(`${node} may be stopped. ${node} is the leader, so writes pause`);
-    await page.look('members');
+    await page.fill('Name of the node', 'node-9');
+    await browser.evaluate(`{
+      const send = fetch;
+      window.posts = 0;
+      window.fetch = (url, request) => ((posts += request.method === 'POST'), send(url, request));
+    }`);
+    await page.click('Add');
+    await page.shows(/node-9.*UNAVAILABLE/);
+    expect(await browser.evaluate('posts')).toBe(1);
+    await page.look('members-absent');
+  });
+
+  longTest()('the keys come back after an outage, and the roles follow the store', async () => {
+    await page.shows('Healthy');
+    await cluster.kill('gateway-1');
+    try {
+      await page.click('Data');
+      await page.shows(/No connection.*no answer/);
+      await page.look('outage');
+    } finally {
+      await cluster.startAgain('gateway-1');
+    }
+    await page.shows(/^(?!.*(No connection|no answer)).*(No keys here|Sorted by name)/);
+    await page.goTo('Cluster', 'Roles');
+    await page.shows('None.');
+    await kv.call('RoleSet', { role: 'late', permissions: ['kvstore:read'] });
+    await page.shows('late kvstore:read');
+    await kv.call('RoleDelete', { role: 'late' });
   });
 
   test('a conflicting edit changes nothing until the user has seen the other edit', async () => {
@@ -411,7 +454,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.fill('Prefix', 'bill/');
     await page.click('Add');
     await page.shows('billing pull default/bill/* no reader');
-    await page.shows('The sink billing is added.');
+    await page.shows('The sink billing was added.');
     expect([await page.valueOf('Name'), await page.valueOf('Prefix')]).toEqual(['', '']);
     await page.look('sinks-no-reader');
     await kv.call('Changes', { sink: 'billing' });
@@ -434,6 +477,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.shows(/Z-\d+ .* Verify \d+T\d+Z-\d+/);
     await page.shows(/Backups are copied to .*copies ?[.] The copy has \d+T\d+Z-\d+/);
     await page.shows(/Can restore from .* to /);
+    await page.shows('Back up now Stored backups');
     await page.look('backups');
   });
 
@@ -490,11 +534,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
       await page.shows(`The role ${role} was created with ${permissions}.`);
       expect(await page.valueOf('All permissions')).toBe('');
     };
-    const logIn = async (user: string, password: string): Promise<void> => {
-      await page.fill('User (leave empty for a token)', user);
-      await page.fill('Password or token', password);
-      await page.click('Log in');
-    };
+    await kv.call('SinkAdd', { name: 'ownerless', destination: 'pull' });
     await kv.put('app:a', 'mine');
     await page.openKey('early');
     await page.fill('Value', 'typed before the first user');
@@ -505,23 +545,35 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.fill('All roles', 'admin');
     await page.fill('New password', 'wörd for ann');
     await page.click('Save user');
-    await logIn('ann', 'a wrong password');
+    await page.shows('The user ann was created. From now on, the store needs a login.');
+    await page.look('first-user');
+    await page.logIn('ann', 'a wrong password');
     await page.shows('UNAUTHENTICATED');
-    await logIn('ann', 'wörd for ann');
+    await page.logIn('ann', 'wörd for ann');
     await page.shows('ann admin password');
     await page.look('roles');
+    await page.click('Change password of ann');
+    await page.fill('New password', 'new wörd for ann');
+    await page.click('Save');
+    await page.shows('The password of ann was changed. Log in with the new one.');
+    await page.logIn('ann', 'new wörd for ann');
+    await page.click('Sinks');
+    await page.shows(/ownerless pull all denied .* may not read its keys/);
+    await page.look('sinks-denied');
     await page.click('early');
     expect(await page.valueOf('Value')).toBe('typed before the first user');
     await page.click('Save');
     await page.shows('Saved as version 1');
 
-    const admin = new KvClient(gateway, { user: { username: 'ann', password: 'wörd for ann' } });
+    const admin = new KvClient(gateway, {
+      user: { username: 'ann', password: 'new wörd for ann' },
+    });
     const shop = { username: 'shop', password: 'word for shop', namespace_prefix: 'app:' };
     await page.goTo('Cluster', 'Roles');
     await manageUsers(page, admin, shop);
     await page.goTo('Data', 'Keys');
     await page.click('Log out');
-    await logIn(shop.username, shop.password);
+    await page.logIn(shop.username, shop.password);
     await page.shows('Data REST API GraphQL shop Log out Keys Indexes Series Watch Locks Usage');
     await page.click('app:a');
     expect(await page.valueOf('Value')).toBe('mine');
@@ -580,7 +632,7 @@ async function manageUsers(
   await page.fill('Role', 'admin');
   await page.fill('All permissions', 'cluster:access');
   await page.click('Save role');
-  await page.shows('the role admin already exists');
+  await page.shows(/the role admin already exists(?!.*the user ann already exists)/);
 
   await page.click('Edit user shop');
   // This also shows that ann still has her password.

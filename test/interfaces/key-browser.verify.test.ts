@@ -184,9 +184,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
       namespaces: ['default', 'others', 'shop'],
     });
     await page.open(store);
-    await page.fill('User (leave empty for a token)', user.username);
-    await page.fill('Password or token', user.password);
-    await page.click('Log in');
+    await page.logIn(user.username, user.password);
     await page.shows(/shop .* app:b text/);
     await page.click('Newest first');
     await page.shows(/Sorted by last write.* app:b text/);
@@ -534,6 +532,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     expect([(await client.get('app/a'))?.value, await client.count('app/')]).toEqual(['new', 2]);
     await page.click('Yes, restore');
     await page.shows('done. Restored 1 key as of');
+    await page.shows('every client that can connect');
     await page.look('restore');
     const entries = await client.getMany(['app/a', 'beside']);
     expect(entries.map((entry) => entry?.value)).toEqual(['old', 'new']);
@@ -547,5 +546,19 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
       const { scrollWidth, clientWidth } = document.querySelector('[aria-label=History] .scrolls');
       innerWidth === 375 && scrollWidth === clientWidth;
     }`);
+
+    const user = { username: 'a-long-name-'.repeat(10), password: 'a word for it', roles: ['all'] };
+    await page.open(other, '#backups');
+    await page.shows('every client that can connect');
+    await client.call('RoleSet', { role: 'all', permissions: ['cluster:*', 'backup:*'] });
+    await client.call('UserSet', user);
+    await page.shows('The store now needs a user or a token.');
+    await page.logIn(user.username, user.password);
+    await page.shows(/done\. Restored 1 key as of(?!.*every client)/);
+    await page.click('Roles');
+    await page.shows('Change password');
+    await page.look('long-user-name');
+    await holds(`[...document.querySelectorAll('button')]
+      .every((button) => button.getBoundingClientRect().right <= innerWidth)`);
   });
 });

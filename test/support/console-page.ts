@@ -47,6 +47,12 @@ export class ConsolePage {
     );
   }
 
+  async logIn(user: string, secret: string): Promise<void> {
+    await this.fill('User (leave empty for a token)', user);
+    await this.fill('Password or token', secret);
+    await this.click('Log in');
+  }
+
   async has(name: string): Promise<boolean> {
     return (await this.#browser.evaluate(`!!${control(name)}`)) === true;
   }

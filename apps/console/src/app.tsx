@@ -2,65 +2,23 @@
  * The root component: logs the user in, and shows the views that the user's roles allow. The URL
  * fragment selects the view.
  */
-import { KvError } from '@kvstore/client';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { othersWithDrafts, useDrafts } from './keys/drafts.ts';
 import { KeyLink } from './keys/key-link.tsx';
 import { useLocalCopy } from './local-copy.ts';
-import { Badge, ConfirmButton, Field, Form, ErrorNotice } from './parts/controls.tsx';
-import { useAction } from './parts/hooks.ts';
-import { type Credentials, openSession, type Session } from './session.ts';
+import { LoginForm, useLogin } from './login.tsx';
+import { Badge, ConfirmButton, ErrorNotice } from './parts/controls.tsx';
+import { useWindowEvent } from './parts/hooks.ts';
+import type { Session, ViewProps } from './session.ts';
 import { DEFAULT_VIEWS, sectionsFor, type View } from './views.ts';
 
-/**
- * How often the user's permissions are reloaded, because roles may change while the page is open.
- */
-const PERMISSIONS_REFRESH_MS = 5_000;
-
-/**
- * Holds the login state, which is one of:
- *   - 'asking': at first, the page tries to open a session without credentials.
- *   - 'locked': the login form is shown. Any UNAUTHENTICATED answer here leads to this state.
- *   - A `Session`, whose permissions are reloaded periodically.
- */
-function useSession() {
-  const [session, setSession] = useState<Session | 'asking' | 'locked'>('asking');
-  const [connectionError, setConnectionError] = useState<unknown>();
-  const activeSession = typeof session === 'object' ? session : undefined;
-  useEffect(() => {
-    if (session === 'locked') return undefined;
-    // Cleared when `session` changes, so that a late reply cannot undo a logout.
-    let isCurrent = true;
-    const refreshSession = async (): Promise<void> => {
-      try {
-        const next = activeSession
-          ? {
-              ...activeSession,
-              access: await activeSession.kv.call('WhoAmI', {}, { retry: false }),
-            }
-          : await openSession();
-        if (isCurrent) setSession(next);
-        setConnectionError(undefined);
-      } catch (error) {
-        if (!KvError.is(error, 'UNAUTHENTICATED')) setConnectionError(error);
-        else if (isCurrent) setSession('locked');
-      }
-    };
-    if (activeSession === undefined) refreshSession().catch(reportError);
-    const timer = setInterval(refreshSession, PERMISSIONS_REFRESH_MS);
-    return () => {
-      isCurrent = false;
-      clearInterval(timer);
-    };
-  }, [session]);
-  return { session, activeSession, setSession, connectionError };
-}
-
 export function App() {
+  const [fragment, setFragment] = useState(location.hash);
+  useWindowEvent('hashchange', () => setFragment(location.hash));
   // Split the fragment at its first `?`.
-  const [hash = '', query = ''] = useHash().split(/\?(.*)/s);
-  const { session, activeSession, setSession, connectionError } = useSession();
-  const sections = activeSession ? sectionsFor(activeSession) : [];
+  const [hash = '', query = ''] = fragment.split(/\?(.*)/s);
+  const { session, prompt, connectionError, logIn, logOut } = useLogin();
+  const sections = session ? sectionsFor(session) : [];
   const views = sections.flatMap((each) => each.views);
   const viewAt = (wanted: string) => views.find((each) => each.hash === wanted);
   const view = [hash, ...DEFAULT_VIEWS].map(viewAt).find(Boolean) ?? views[0];
@@ -89,12 +47,10 @@ export function App() {
             GraphQL
           </a>
         </nav>
-        {activeSession?.credentials && (
-          <LogOut session={activeSession} onLogOut={() => setSession('locked')} />
-        )}
-        {activeSession?.access.guest && (
+        {session?.credentials && <LogOut session={session} onLogOut={() => logOut()} />}
+        {session?.access.guest && (
           <div class="user">
-            <button onClick={() => setSession('locked')}>Log in</button>
+            <button onClick={() => logOut()}>Log in</button>
           </div>
         )}
       </header>
@@ -108,19 +64,21 @@ export function App() {
             ))}
           </nav>
         )}
-        {session === 'asking' && <ErrorNotice of={connectionError} />}
-        {session === 'locked' && <Login onSession={setSession} />}
-        {activeSession && view && (
+        {!session && !prompt && <ErrorNotice of={connectionError} />}
+        {prompt && <LoginForm prompt={prompt} onSession={logIn} />}
+        {session && view && (
           <ViewFrame
             key={view.title}
             view={view}
-            session={activeSession}
+            session={session}
             query={query}
+            logOut={logOut}
+            isDisconnected={connectionError !== undefined}
             isSelectedByUrl={hash !== ''}
           />
         )}
-        {activeSession && !view && (
-          <p>The roles of {activeSession.access.principal} do not grant access to this page.</p>
+        {session && !view && (
+          <p>The roles of {session.access.principal} do not grant access to this page.</p>
         )}
       </main>
       <footer>
@@ -138,7 +96,7 @@ function LogOut({ session, onLogOut }: { session: Session; onLogOut: () => void 
   };
   return (
     <div class="user">
-      {session.access.principal}{' '}
+      <span title={session.access.principal}>{session.access.principal}</span>
       {drafts.all.length === 0 ? (
         <button onClick={logOut}>Log out</button>
       ) : (
@@ -178,15 +136,14 @@ function LocalCopyNotice() {
   );
 }
 
-interface ViewFrameProps {
+interface ViewFrameProps extends ViewProps {
   readonly view: View;
-  readonly session: Session;
-  readonly query: string;
+  readonly isDisconnected: boolean;
   readonly isSelectedByUrl: boolean;
 }
 
 /** Renders a view. If the URL selected the view, its heading gets the keyboard focus. */
-function ViewFrame({ view, session, query, isSelectedByUrl }: ViewFrameProps) {
+function ViewFrame({ view, isDisconnected, isSelectedByUrl, ...props }: ViewFrameProps) {
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
     if (isSelectedByUrl) heading.current?.focus();
@@ -197,40 +154,15 @@ function ViewFrame({ view, session, query, isSelectedByUrl }: ViewFrameProps) {
         <h1 ref={heading} tabIndex={-1}>
           {view.title}
         </h1>
+        {isDisconnected && (
+          <p>
+            <Badge level="critical">No connection:</Badge> this page may be outdated.
+          </p>
+        )}
         <LocalCopyNotice />
-        <UnsavedDrafts session={session} />
+        <UnsavedDrafts session={props.session} />
       </div>
-      <view.Content session={session} query={query} />
+      <view.Content {...props} />
     </>
   );
-}
-
-function Login({ onSession }: { onSession: (session: Session) => void }) {
-  const action = useAction();
-  const logIn = (credentials: Credentials) =>
-    action.run(async () => onSession(await openSession(credentials)));
-  return (
-    <section class="narrow">
-      <h1>Log in</h1>
-      <Form
-        stacked
-        onSubmit={({ username = '', secret = '' }) => logIn({ username: username.trim(), secret })}
-      >
-        <Field label="User (leave empty for a token)" name="username" autocomplete="username" />
-        <Field label="Password or token" name="secret" type="password" required />
-        <button class="primary">Log in</button>
-      </Form>
-      <ErrorNotice of={action.error} />
-    </section>
-  );
-}
-
-function useHash(): string {
-  const [hash, setHash] = useState(location.hash);
-  useEffect(() => {
-    const onHashChange = (): void => setHash(location.hash);
-    addEventListener('hashchange', onHashChange);
-    return () => removeEventListener('hashchange', onHashChange);
-  }, []);
-  return hash;
 }

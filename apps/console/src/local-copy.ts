@@ -2,12 +2,13 @@
  * Lets the console show a standby or a demoted region, which answers only `eventual` reads. The
  * console belongs to one gateway, so it cannot move on to the primary as other clients do.
  */
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
+import { useWindowEvent } from './parts/hooks.ts';
 
 const HAS_CONSISTENCY =
   /\/api\/v1\/(?:keys|history|revisions|namespaces|indexes|usage|aggregate|series|batch\/get)[/?]/;
 
-const changes = new EventTarget();
+const SOURCE_CHANGED = 'kvstore-source-changed';
 let isLocalCopy = false;
 
 export function showsLocalCopy(): boolean {
@@ -24,18 +25,13 @@ export async function fetchOrReadCopy(url: string, request: RequestInit): Promis
   // A read at a revision succeeds in any region.
   if (isRefused || (answer.ok && !/[?&](?:revision|cursor)=/.test(url))) {
     isLocalCopy = isRefused;
-    changes.dispatchEvent(new Event('change'));
+    dispatchEvent(new Event(SOURCE_CHANGED));
   }
   return isRefused ? fetch(`${url}&consistency=eventual`, request) : answer;
 }
 
 export function useLocalCopy(): boolean {
   const [isShown, setShown] = useState(isLocalCopy);
-  useEffect(() => {
-    const onChange = (): void => setShown(isLocalCopy);
-    changes.addEventListener('change', onChange);
-    onChange();
-    return () => changes.removeEventListener('change', onChange);
-  }, []);
+  useWindowEvent(SOURCE_CHANGED, () => setShown(isLocalCopy));
   return isShown;
 }

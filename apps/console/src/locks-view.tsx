@@ -17,7 +17,7 @@ import {
 import { formatCount, plural, formatTime, timeLeft } from './parts/format.ts';
 import { useAction, useLoaded } from './parts/hooks.ts';
 import { defaultKeyRange, hasPermission } from './permissions.ts';
-import type { Session } from './session.ts';
+import type { ViewProps } from './session.ts';
 
 interface Range {
   readonly namespace: string;
@@ -29,8 +29,7 @@ interface Range {
 const PAGES_MAX = 10;
 const FOUND_MAX = 100;
 
-/** In the tables, a column title that begins with `#` marks a numeric column. */
-export function LocksView({ session: { kv, access } }: { session: Session }) {
+export function LocksView({ session: { kv, access } }: ViewProps) {
   const [range, setRange] = useState<Range>(defaultKeyRange(access));
   const found = useLoaded(() => search(kv, range), [kv, range]);
   const action = useAction(found.reload);

@@ -1,7 +1,5 @@
-/**
- * Lists the cluster's members as the leader sees them, with actions to change them. A `#` before a
- * column's name marks the column as numeric.
- */
+/** Lists the cluster's members as the leader sees them, with actions to change them. */
+import { useState } from 'preact/hooks';
 import { Health } from './cluster/health.tsx';
 import {
   ConfirmButton,
@@ -14,13 +12,16 @@ import {
 import { byNode, formatCount } from './parts/format.ts';
 import { useAction, useLoaded } from './parts/hooks.ts';
 import { hasPermission } from './permissions.ts';
-import type { Session } from './session.ts';
+import type { ViewProps } from './session.ts';
+import { StopVerdict } from './stop-verdict.tsx';
 
 const POLL_MS = 1_000;
 /** A long timeout, because a membership change waits until it is committed. */
 const CHANGE_OPTIONS = { timeout: '60s' } as const;
+/** A node that is not running gives a retryable error, which retries would hide for a minute. */
+const ADD_OPTIONS = { ...CHANGE_OPTIONS, retry: false } as const;
 
-export function MembersView({ session: { kv, access } }: { session: Session }) {
+export function MembersView({ session: { kv, access } }: ViewProps) {
   const list = useLoaded(() => kv.call('MemberList', {}, { timeout: '3s' }), [kv], POLL_MS);
   // Also load the status, because `healthy` in the member list covers only a member's log, not its
   // storage.
@@ -29,20 +30,15 @@ export function MembersView({ session: { kv, access } }: { session: Session }) {
   const action = useAction(list.reload);
   const { leader, members } = list.value?.members ?? {};
   const mayChange = hasPermission(access, 'cluster:write');
-  const runChange = (call: () => Promise<unknown>, notice: string, onSuccess?: () => void): void =>
-    action.run(() => call().then(() => notice), onSuccess);
   const stateOf = (node?: string) => memberStates?.find((each) => each.node === node);
-  const checkCanStop = (node: string): void =>
-    action.run(async () => {
-      const {
-        can_stop: isSafe,
-        reasons = [],
-        warnings = [],
-      } = await kv.call('MemberCanStop', { node });
-      const details = [...reasons, ...warnings].join(' ');
-      if (!isSafe) throw new Error(`Do not stop ${node}. ${details}`);
-      return `${node} may be stopped. ${details}`;
-    });
+  const [nodeToStop, setNodeToStop] = useState<string>();
+  // A verdict on stopping a member is dropped as soon as one of these facts changes.
+  const verdictBasis = JSON.stringify([
+    nodeToStop,
+    leader,
+    members?.map(({ node, role, change }) => [node, role, change]),
+    memberStates?.map(({ healthy, storage }) => [healthy, storage?.healthy]),
+  ]);
   return (
     <>
       <ErrorNotice of={list.error ?? status.error} />
@@ -80,7 +76,10 @@ export function MembersView({ session: { kv, access } }: { session: Session }) {
           [
             'Maintenance',
             ({ node = '' }) => (
-              <button aria-label={`May I stop it? ${node}`} onClick={() => checkCanStop(node)}>
+              <button
+                aria-label={`May I stop it? ${node}`}
+                onClick={() => action.run(async () => setNodeToStop(node))}
+              >
                 May I stop it?
               </button>
             ),
@@ -94,20 +93,19 @@ export function MembersView({ session: { kv, access } }: { session: Session }) {
                     label="Remove"
                     question={`Remove ${node} permanently? It cannot rejoin under this name.`}
                     onConfirm={() =>
-                      runChange(
-                        () => kv.call('MemberRemove', { node }, CHANGE_OPTIONS),
-                        `${node} is no longer a member. Stop its processes.`,
-                      )
+                      action.run(() => kv.call('MemberRemove', { node }, CHANGE_OPTIONS), {
+                        done: `${node} is no longer a member. Stop its processes.`,
+                        onSuccess: () => setNodeToStop(undefined),
+                      })
                     }
                   />
                   {role === 'voter' && node !== leader && (
                     <button
                       aria-label={`Make leader: ${node}`}
                       onClick={() =>
-                        runChange(
-                          () => kv.call('LeaderTransfer', { node }, CHANGE_OPTIONS),
-                          `${node} leads.`,
-                        )
+                        action.run(() => kv.call('LeaderTransfer', { node }, CHANGE_OPTIONS), {
+                          done: `${node} was made the leader.`,
+                        })
                       }
                     >
                       Make leader
@@ -118,6 +116,9 @@ export function MembersView({ session: { kv, access } }: { session: Session }) {
             ],
         ]}
       />
+      <div role="status">
+        {nodeToStop && <StopVerdict key={verdictBasis} kv={kv} node={nodeToStop} />}
+      </div>
       <ActionOutcome of={action} />
       {mayChange && (
         <>
@@ -127,11 +128,10 @@ export function MembersView({ session: { kv, access } }: { session: Session }) {
           </p>
           <Form
             onSubmit={({ node = '', priority }, clear) =>
-              runChange(
-                () => kv.call('MemberPriority', { node, priority: Number(priority) }),
-                `The priority of ${node} is ${priority}.`,
-                clear,
-              )
+              action.run(() => kv.call('MemberPriority', { node, priority: Number(priority) }), {
+                done: `The priority of ${node} was set to ${priority}.`,
+                onSuccess: clear,
+              })
             }
           >
             <Field
@@ -150,11 +150,10 @@ export function MembersView({ session: { kv, access } }: { session: Session }) {
           </p>
           <Form
             onSubmit={({ added: node = '' }, clear) =>
-              runChange(
-                () => kv.call('MemberAdd', { node }, CHANGE_OPTIONS),
-                `${node} was added. It becomes a voter once it has caught up.`,
-                clear,
-              )
+              action.run(() => kv.call('MemberAdd', { node }, ADD_OPTIONS), {
+                done: `${node} was added. It becomes a voter once it has caught up.`,
+                onSuccess: clear,
+              })
             }
           >
             <Field label="Name of the node" name="added" required />

@@ -11,7 +11,7 @@ import { defaultKeyRange } from './permissions.ts';
 import { Plot } from './plots/plot.tsx';
 import { RangePicker } from './plots/range-picker.tsx';
 import { LAST_HOUR, rangeOf, spanOf, bucketSecondsOf, type TimeRange } from './plots/time-range.ts';
-import type { Session } from './session.ts';
+import type { ViewProps } from './session.ts';
 
 const POLL_MS = 5_000;
 const AGGREGATES = ['avg', 'min', 'max', 'sum', 'count', 'first', 'last'];
@@ -23,13 +23,7 @@ const SAMPLES_DELIMITER = '/@samples/';
 
 type PlotSettings = TimeRange & Readonly<Record<'namespace' | 'name' | 'aggregate', string>>;
 
-export function SeriesView({
-  session: { kv, access },
-  query,
-}: {
-  session: Session;
-  query: string;
-}) {
+export function SeriesView({ session: { kv, access }, query }: ViewProps) {
   // The first namespace and the shortest prefix that the user's permissions allow listing.
   const listableKeys = defaultKeyRange(access);
   const shown: PlotSettings = fieldsOf(query, {

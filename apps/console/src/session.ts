@@ -12,6 +12,12 @@ export interface Credentials {
   readonly secret: string;
 }
 
+/** What the login form shows when a session has ended. */
+export interface LoginPrompt {
+  readonly username?: string;
+  readonly reason?: string;
+}
+
 export type Permission =
   | `kvstore:${'read' | 'write' | 'create' | 'list'}`
   | `cluster:${'read' | 'write' | 'access'}`
@@ -21,6 +27,13 @@ export interface Session {
   readonly kv: KvClient;
   readonly credentials: Credentials | undefined;
   readonly access: ReplyOf<'WhoAmI'>;
+}
+
+export interface ViewProps {
+  readonly session: Session;
+  /** The part of the URL fragment after the `?`. */
+  readonly query: string;
+  readonly logOut: (prompt: LoginPrompt) => void;
 }
 
 /** The base URL of the store, which also works behind a proxy that serves it below a path. */

@@ -7,14 +7,15 @@ import {
   Form,
   ActionOutcome,
   ErrorNotice,
+  Notice,
   Select,
 } from './parts/controls.tsx';
 import { formatCount, formatTime } from './parts/format.ts';
 import { useAction, useLoaded } from './parts/hooks.ts';
 import { PagedTable } from './parts/paged-table.tsx';
 import { hasPermission } from './permissions.ts';
-import { filledIn } from './parts/links.ts';
-import type { Session } from './session.ts';
+import { type Fields, filledIn } from './parts/links.ts';
+import type { ViewProps } from './session.ts';
 
 type Sink = NonNullable<ReplyOf<'SinkGet'>['sink']>;
 
@@ -41,14 +42,19 @@ function stateOf({ state = '', destination, detail, read_at: readAt }: Sink): st
   return readAt ? state : 'holds history';
 }
 
-export function SinksView({ session: { kv, access } }: { session: Session }) {
+export function SinksView({ session: { kv, access } }: ViewProps) {
   const list = useLoaded(() => kv.call('SinkList', {}, { timeout: '3s' }), [kv], POLL_MS);
   const action = useAction(list.reload);
   const { destinations = [] } = list.value ?? {};
   const sinks = list.value?.sinks?.map((sink) => ({ ...sink, state: stateOf(sink) }));
   const mayChange = hasPermission(access, 'cluster:write');
-  const change = (call: () => Promise<unknown>, notice: string, onSuccess?: () => void): void =>
-    action.run(() => call().then(() => notice), onSuccess);
+  const add = ({ name = '', destination = '', start, ...others }: Fields, clear: () => void) => {
+    const sink = { name, destination, snapshot: start === 'keys', ...filledIn(others) };
+    action.run(() => kv.call('SinkAdd', sink), {
+      done: `The sink ${name} was added.`,
+      onSuccess: clear,
+    });
+  };
   const actionsOf = (name: string, state: string | undefined) => {
     const isStopped = state === 'paused' || state === 'denied';
     const [label, operation] = isStopped
@@ -59,7 +65,9 @@ export function SinksView({ session: { kv, access } }: { session: Session }) {
         <button
           aria-label={`${label} ${name}`}
           onClick={() =>
-            change(() => kv.call(operation, { name }), `${name} is ${label.toLowerCase()}d.`)
+            action.run(() => kv.call(operation, { name }), {
+              done: `${name} was ${label.toLowerCase()}d.`,
+            })
           }
         >
           {label}
@@ -69,14 +77,18 @@ export function SinksView({ session: { kv, access } }: { session: Session }) {
           of={name}
           question={`Tell the receiver of ${name} to drop its copy, and send it the current keys?`}
           onConfirm={() =>
-            change(() => kv.call('SinkResume', { name, resync: true }), `${name} begins again.`)
+            action.run(() => kv.call('SinkResume', { name, resync: true }), {
+              done: `A resync of ${name} was started.`,
+            })
           }
         />
         <ConfirmButton
           label="Remove"
           of={name}
           question={`Remove ${name}? Its receiver will get no further changes.`}
-          onConfirm={() => change(() => kv.call('SinkRemove', { name }), `${name} is removed.`)}
+          onConfirm={() =>
+            action.run(() => kv.call('SinkRemove', { name }), { done: `${name} was removed.` })
+          }
         />
       </span>
     );
@@ -108,11 +120,7 @@ export function SinksView({ session: { kv, access } }: { session: Session }) {
       />
       {sinks?.map(
         ({ name, state, detail }) =>
-          detail && (
-            <p key={name} class={`notice ${LEVELS[state] ?? 'critical'}`}>
-              <b>{name}:</b> {detail}
-            </p>
-          ),
+          detail && <Notice level={LEVELS[state] ?? 'critical'} about={name} text={detail} />,
       )}
       <ActionOutcome of={action} />
       {mayChange && (
@@ -122,21 +130,7 @@ export function SinksView({ session: { kv, access } }: { session: Session }) {
             Destinations are named in <code>sinks.destinations</code> of the configuration. A sink
             delivers only the keys that you have permission to read.
           </p>
-          <Form
-            onSubmit={({ name = '', destination = '', start, ...others }, clear) =>
-              change(
-                () =>
-                  kv.call('SinkAdd', {
-                    name,
-                    destination,
-                    snapshot: start === 'keys',
-                    ...filledIn(others),
-                  }),
-                `The sink ${name} is added.`,
-                clear,
-              )
-            }
-          >
+          <Form onSubmit={add}>
             <Field label="Name" name="name" required />
             <Select
               label="Destination"

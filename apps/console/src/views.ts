@@ -13,7 +13,7 @@ import { hasPermission } from './permissions.ts';
 import { RolesView } from './access/roles-view.tsx';
 import { SchemasView } from './schemas/schemas-view.tsx';
 import { SeriesView } from './series-view.tsx';
-import type { Permission, Session } from './session.ts';
+import type { Permission, Session, ViewProps } from './session.ts';
 import { SinksView } from './sinks-view.tsx';
 import { UsageView } from './usage/usage-view.tsx';
 import { WatchView } from './watch/watch-view.tsx';
@@ -23,8 +23,7 @@ export interface View {
   readonly hash: string;
   /** The user needs at least one of these permissions. */
   readonly requiresAnyOf: readonly Permission[];
-  /** `query` is the part of the URL fragment after the `?`. */
-  readonly Content: FunctionComponent<{ readonly session: Session; readonly query: string }>;
+  readonly Content: FunctionComponent<ViewProps>;
 }
 
 interface Section {

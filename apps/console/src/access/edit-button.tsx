@@ -1,7 +1,7 @@
 /** A button of a table row that opens a form in a dialog. The input lasts as long as the dialog. */
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { ErrorNotice, Form, Modal } from '../parts/controls.tsx';
+import { ActionOutcome, FormDialog } from '../parts/controls.tsx';
 import { useAction } from '../parts/hooks.ts';
 import type { Fields } from '../parts/links.ts';
 
@@ -35,17 +35,14 @@ function Dialog({ onClose, ...props }: DialogProps & { readonly onClose: () => v
   const [{ title, onSave, children }] = useState(props);
   const action = useAction();
   return (
-    <Modal title={title} onClose={onClose}>
-      <Form stacked onSubmit={(fields) => action.run(() => onSave(fields).then(onClose))}>
-        {children}
-        <ErrorNotice of={action.error} />
-        <div class="row">
-          <button type="button" onClick={onClose}>
-            Cancel
-          </button>
-          <button class="primary">Save</button>
-        </div>
-      </Form>
-    </Modal>
+    <FormDialog
+      title={title}
+      submitLabel="Save"
+      onSubmit={(fields) => action.run(() => onSave(fields).then(onClose))}
+      onClose={onClose}
+    >
+      {children}
+      <ActionOutcome of={action} />
+    </FormDialog>
   );
 }

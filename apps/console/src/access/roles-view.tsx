@@ -4,14 +4,18 @@
  */
 import { ErrorNotice } from '../parts/controls.tsx';
 import { useLoaded } from '../parts/hooks.ts';
-import type { Session } from '../session.ts';
+import type { ViewProps } from '../session.ts';
 import { Roles } from './roles.tsx';
 import { Users } from './users.tsx';
 
-export function RolesView({ session: { kv } }: { session: Session }) {
+const POLL_MS = 5_000;
+
+export function RolesView({ session, logOut }: ViewProps) {
+  const { kv } = session;
   const lists = useLoaded(
     () => Promise.all([kv.call('RoleList', {}), kv.call('UserList', {})]),
     [kv],
+    POLL_MS,
   );
   const [{ roles } = {}, { users } = {}] = lists.value ?? [];
   return (
@@ -27,7 +31,7 @@ export function RolesView({ session: { kv } }: { session: Session }) {
         </section>
       )}
       <Roles kv={kv} roles={roles} onChanged={lists.reload} />
-      <Users kv={kv} users={users} onChanged={lists.reload} />
+      <Users session={session} users={users} onChanged={lists.reload} logOut={logOut} />
     </>
   );
 }

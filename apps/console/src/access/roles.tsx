@@ -30,10 +30,8 @@ export function Roles({ kv, roles, onChanged }: RolesProps) {
     const result = describeRoleChange(role, before, permissions);
     action.report([result, ...warnings, ...folderWarnings(permissions)].join(' '));
   };
-  const remove = async (role: string): Promise<string> => {
-    await kv.call('RoleDelete', { role });
-    return `The role ${role} was deleted.`;
-  };
+  const remove = (role: string): void =>
+    action.run(() => kv.call('RoleDelete', { role }), { done: `The role ${role} was deleted.` });
   const actionsOf = (role: Role) => {
     const { name = '', permissions = [] } = role;
     return (
@@ -51,7 +49,7 @@ export function Roles({ kv, roles, onChanged }: RolesProps) {
           label="Delete"
           of={`role ${name}`}
           question={`Delete the role ${name}?`}
-          onConfirm={() => action.run(() => remove(name))}
+          onConfirm={() => remove(name)}
         />
       </span>
     );
@@ -77,7 +75,7 @@ export function Roles({ kv, roles, onChanged }: RolesProps) {
       />
       <ActionOutcome of={action} />
       <h2>New role</h2>
-      <Form onSubmit={(fields, clear) => action.run(() => create(fields), clear)}>
+      <Form onSubmit={(fields, clear) => action.run(() => create(fields), { onSuccess: clear })}>
         <Field label="Role" name="role" required />
         <PermissionsField defaultValue="" />
         <button>Save role</button>

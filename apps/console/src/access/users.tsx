@@ -1,26 +1,32 @@
 /** The table of users, and the form that creates one. */
-import type { KvClient } from '@kvstore/client';
 import { ActionOutcome, ConfirmButton, Field, Form } from '../parts/controls.tsx';
 import { useAction } from '../parts/hooks.ts';
 import type { Fields } from '../parts/links.ts';
 import { PagedTable } from '../parts/paged-table.tsx';
+import type { LoginPrompt, Session } from '../session.ts';
 import { changedFields, describeUser, describeUserChange, formOf, type User } from './changes.ts';
 import { EditButton } from './edit-button.tsx';
 
 const NAMESPACES_HELP = 'Without namespaces, a key prefix holds in default. Write * for all.';
 
 interface UsersProps {
-  readonly kv: KvClient;
+  readonly session: Session;
   readonly users: readonly User[] | undefined;
   readonly onChanged: () => void;
+  readonly logOut: (prompt: LoginPrompt) => void;
 }
 
-export function Users({ kv, users, onChanged }: UsersProps) {
+export function Users({ session, users, onChanged, logOut }: UsersProps) {
+  const { kv, credentials, access } = session;
+  const isOpenStore = !credentials && access.principal === 'anonymous';
   const action = useAction(onChanged);
   const create = async ({ username = '', password = '', ...fields }: Fields): Promise<string> => {
     const request = { username, password, ...changedFields({}, fields), if_exists: false };
     const { user = {} } = await kv.call('UserSet', request);
-    return `The user ${username} was created. ${describeUser(user)}`;
+    const result = `The user ${username} was created.`;
+    if (isOpenStore)
+      logOut({ username, reason: `${result} From now on, the store needs a login.` });
+    return `${result} ${describeUser(user)}`;
   };
   const edit = async (before: User, fields: Fields): Promise<void> => {
     const { username = '' } = before;
@@ -32,7 +38,9 @@ export function Users({ kv, users, onChanged }: UsersProps) {
   };
   const changePassword = async (username: string, { password = '' }: Fields): Promise<void> => {
     await kv.call('UserSet', { username, password, if_exists: true });
-    action.report(`The password of ${username} was changed.`);
+    const result = `The password of ${username} was changed.`;
+    if (username !== credentials?.username) action.report(result);
+    else logOut({ username, reason: `${result} Log in with the new one.` });
   };
   const remove = async (username: string): Promise<string> => {
     const { warnings = [] } = await kv.call('UserDelete', { username });
@@ -93,7 +101,7 @@ export function Users({ kv, users, onChanged }: UsersProps) {
       <ActionOutcome of={action} />
       <h2>New user</h2>
       <p class="faint">{NAMESPACES_HELP}</p>
-      <Form onSubmit={(fields, clear) => action.run(() => create(fields), clear)}>
+      <Form onSubmit={(fields, clear) => action.run(() => create(fields), { onSuccess: clear })}>
         <Field label="User" name="username" required />
         <PasswordField />
         <RightsFields user={{}} />

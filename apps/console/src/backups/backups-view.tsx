@@ -1,10 +1,10 @@
 /** Lists the backups, and shows the state of the backup service. */
 import { KvError, type ReplyOf } from '@kvstore/client';
-import { ActionOutcome, ConfirmButton, ErrorNotice, Message, Table } from '../parts/controls.tsx';
+import { ActionOutcome, ConfirmButton, ErrorNotice, Notice, Table } from '../parts/controls.tsx';
 import { formatBytes, formatCount, formatRounded, formatTime } from '../parts/format.ts';
 import { useAction, useLoaded } from '../parts/hooks.ts';
 import { hasPermission } from '../permissions.ts';
-import type { Session } from '../session.ts';
+import type { ViewProps } from '../session.ts';
 import { isRunning, RestoreForm, RestoreProgress } from './restore.tsx';
 
 type Backups = NonNullable<ReplyOf<'BackupList'>['backups']>;
@@ -12,7 +12,7 @@ type Health = NonNullable<Backups['health']>;
 
 const POLL_MS = 2_000;
 
-export function BackupsView({ session }: { session: Session }) {
+export function BackupsView({ session }: ViewProps) {
   const { kv, access } = session;
   // Polls the list of backups. Polling stops if there is no backup service (`isNotSetUp`), because
   // each request would add an error to the gateway's log and metrics.
@@ -45,11 +45,7 @@ export function BackupsView({ session }: { session: Session }) {
     unfinished_restores: unfinished = [],
   } = list.value.backups;
   const mayChange = hasPermission(access, 'backup:write');
-  const startJob = (call: () => Promise<unknown>, notice: string): void =>
-    action.run(() => call().then(() => notice));
-  const cancel = mayChange
-    ? () => action.run(async () => void (await kv.call('RestoreCancel', {})))
-    : undefined;
+  const cancel = mayChange ? () => action.run(() => kv.call('RestoreCancel', {})) : undefined;
   return (
     <>
       <ErrorNotice of={list.error} />
@@ -62,16 +58,16 @@ export function BackupsView({ session }: { session: Session }) {
           ),
       )}
       {unfinished.map((text) => (
-        <p class="notice warning">
-          <Message text={text} />
-        </p>
+        <Notice level="warning" text={text} />
       ))}
       {mayChange && unfinished.length > 0 && (
         <ConfirmButton
           label="Accept"
           question="Keep the half-restored keys as they are?"
           onConfirm={() =>
-            startJob(() => kv.call('RestoreCancel', { accept: true }), 'The keys stay as they are.')
+            action.run(() => kv.call('RestoreCancel', { accept: true }), {
+              done: 'The keys stay as they are.',
+            })
           }
         />
       )}
@@ -94,19 +90,14 @@ export function BackupsView({ session }: { session: Session }) {
       )}
       {copy?.health && <HealthSummary name="The copy" of={copy.health} />}
       <RestorableRanges of={copy?.restorable} />
-      {running && (
-        <p>
-          Running since {formatTime(running.since)}: {running.job}.
-        </p>
-      )}
       {mayChange && (
-        <button
-          class="primary"
-          onClick={() => startJob(() => kv.call('Backup', {}), 'Backup started.')}
-        >
+        <button class="primary" onClick={() => action.run(() => kv.call('Backup', {}))}>
           Back up now
         </button>
       )}
+      <p role="status">
+        {running && `Running since ${formatTime(running.since)}: ${running.job}.`}
+      </p>
       <ActionOutcome of={action} />
       <Table
         title="Stored backups"
@@ -120,7 +111,6 @@ export function BackupsView({ session }: { session: Session }) {
             (backup) =>
               `${formatTime(backup.time)}${backup.half_restored ? ' (half restored)' : ''}`,
           ],
-          // A leading `#` marks a column of numbers, and is not shown.
           ['#Revision', ({ revision }) => formatCount(revision)],
           ['#Size', (backup) => formatBytes(backup.bytes)],
           ['Encrypted', ({ encrypted }) => (encrypted ? 'yes' : 'no')],
@@ -130,9 +120,7 @@ export function BackupsView({ session }: { session: Session }) {
             ({ id = '' }) => (
               <button
                 aria-label={`Verify ${id}`}
-                onClick={() =>
-                  startJob(() => kv.call('BackupVerify', { id }), `${id} is being verified.`)
-                }
+                onClick={() => action.run(() => kv.call('BackupVerify', { id }))}
               >
                 Verify
               </button>

@@ -2,7 +2,7 @@
 import { KvError, type ReplyOf, type RequestOf } from '@kvstore/client';
 import { checkReplacedPrefix } from '@kvstore/client/folders';
 import { useState } from 'preact/hooks';
-import { ActionOutcome, ConfirmDialog, Field, Form, Message, Select } from '../parts/controls.tsx';
+import { ActionOutcome, ConfirmDialog, Field, Form, Notice, Select } from '../parts/controls.tsx';
 import { formatCount, formatTime, plural } from '../parts/format.ts';
 import { useAction } from '../parts/hooks.ts';
 import type { Session } from '../session.ts';
@@ -175,9 +175,7 @@ export function RestoreProgress({ title, of, onCancel }: ProgressProps) {
         {isRunning(of) && onCancel && <button onClick={onCancel}>Stop</button>}
       </p>
       {warnings.map((warning) => (
-        <p class="notice warning">
-          <Message text={warning} />
-        </p>
+        <Notice level="warning" text={warning} />
       ))}
     </div>
   );

@@ -2,6 +2,7 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { folderOf, linkTo } from '../keys/address.ts';
 import { formatTime, plural } from '../parts/format.ts';
+import { useAction } from '../parts/hooks.ts';
 import { hasPermission } from '../permissions.ts';
 import { LogEnd, useLog } from './log-end.tsx';
 import type { PastProps } from './past-props.ts';
@@ -31,7 +32,7 @@ export function FolderHistory({ session, address, writeCount, onChanged }: PastP
   };
   /** The revision to revert to, set while the dialog is open. */
   const [target, setTarget] = useState<number>();
-  const [notice, setNotice] = useState<string>();
+  const action = useAction(onChanged);
   const revisions = loaded.log?.items ?? [];
   const shown = revisions.find(({ revision }) => chosen === undefined || revision === chosen);
   // A link may name a revision that is older than those read so far.
@@ -44,14 +45,13 @@ export function FolderHistory({ session, address, writeCount, onChanged }: PastP
   }, [isChosenOlder, loaded.log]);
   const mayRevert = hasPermission(session.access, 'kvstore:write', prefix);
   const onReverted = (result: string): void => {
-    setNotice(result);
     setTarget(undefined);
     choose(undefined);
-    onChanged();
+    action.report(result);
   };
   return (
     <>
-      <p role="status">{notice}</p>
+      <p role="status">{action.notice}</p>
       <div class="past">
         <section class="revisions" aria-label="Revisions">
           {revisions.map((each) => (

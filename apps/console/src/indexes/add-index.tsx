@@ -3,7 +3,7 @@
  * the input.
  */
 import { useState } from 'preact/hooks';
-import { Checkbox, Field, Form, Modal, ErrorNotice, Select } from '../parts/controls.tsx';
+import { ActionOutcome, Checkbox, Field, FormDialog, Select } from '../parts/controls.tsx';
 import { useAction } from '../parts/hooks.ts';
 import type { Fields } from '../parts/links.ts';
 import { defaultKeyRange } from '../permissions.ts';
@@ -47,53 +47,45 @@ export function AddIndex({
     onClose();
   };
   return (
-    <Modal title="New index" onClose={onClose}>
-      <Form stacked onSubmit={(form) => action.run(() => add(form))}>
-        <Field label="Name" name="name" required />
-        <div class="row">
-          <Field
-            label="Namespace"
-            name="namespace"
-            defaultValue={defaultRange.namespace}
-            required
-          />
-          <Field label="Key prefix" name="prefix" defaultValue={defaultRange.prefix} />
+    <FormDialog
+      title="New index"
+      submitLabel="Add index"
+      onSubmit={(form) => action.run(() => add(form))}
+      onClose={onClose}
+    >
+      <Field label="Name" name="name" required />
+      <div class="row">
+        <Field label="Namespace" name="namespace" defaultValue={defaultRange.namespace} required />
+        <Field label="Key prefix" name="prefix" defaultValue={defaultRange.prefix} />
+      </div>
+      {fieldNumbers.map((n) => (
+        <div class="row" key={n}>
+          <Field label={`Field ${n}`} name={`field${n}`} />
+          <Select label={`Type of field ${n}`} name={`type${n}`} choices={TYPES} />
         </div>
-        {fieldNumbers.map((n) => (
-          <div class="row" key={n}>
-            <Field label={`Field ${n}`} name={`field${n}`} />
-            <Select label={`Type of field ${n}`} name={`type${n}`} choices={TYPES} />
-          </div>
-        ))}
-        <small class="faint">
-          A field is a JSON pointer such as <code>/address/city</code>, or the name of a tag. Leave
-          it empty for the order of creation.
-        </small>
-        <div class="row">
-          {fieldNumbers.length < VALUE_NAMES.length && (
-            <button
-              type="button"
-              onClick={() => setFieldNumbers([...fieldNumbers, fieldNumbers.length + 1])}
-            >
-              Add a field
-            </button>
-          )}
-          {fieldNumbers.length > 1 && (
-            <button type="button" onClick={() => setFieldNumbers(fieldNumbers.slice(0, -1))}>
-              Drop the last field
-            </button>
-          )}
-        </div>
-        <Checkbox label="Unique: refuse a second key with the same values" name="unique" />
-        <ErrorNotice of={action.error} />
-        <div class="row">
-          <button type="button" onClick={onClose}>
-            Cancel
+      ))}
+      <small class="faint">
+        A field is a JSON pointer such as <code>/address/city</code>, or the name of a tag. Leave it
+        empty for the order of creation.
+      </small>
+      <div class="row">
+        {fieldNumbers.length < VALUE_NAMES.length && (
+          <button
+            type="button"
+            onClick={() => setFieldNumbers([...fieldNumbers, fieldNumbers.length + 1])}
+          >
+            Add a field
           </button>
-          <button class="primary">Add index</button>
-        </div>
-      </Form>
-    </Modal>
+        )}
+        {fieldNumbers.length > 1 && (
+          <button type="button" onClick={() => setFieldNumbers(fieldNumbers.slice(0, -1))}>
+            Drop the last field
+          </button>
+        )}
+      </div>
+      <Checkbox label="Unique: refuse a second key with the same values" name="unique" />
+      <ActionOutcome of={action} />
+    </FormDialog>
   );
 }
 

@@ -67,11 +67,11 @@ function Matches({ kv, search }: { kv: KvClient; search: Search }) {
   const reverse = search.reverse !== '';
   const page = useLoaded(
     async () => kv.call('IndexQuery', { ...matchOf(search), reverse, cursor, limit: PAGE_SIZE }),
-    [cursor],
+    [kv, cursor],
   );
   const counted = useLoaded(
     async () => kv.call('IndexQuery', { ...matchOf(search), count_only: true }),
-    [],
+    [kv],
   );
   if (page.error !== undefined) return <ErrorNotice of={page.error} />;
   // `next` equals `cursor` if the user has moved on but the old page is still shown. "Next page"

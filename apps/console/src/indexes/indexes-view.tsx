@@ -10,13 +10,14 @@ import {
   Form,
   ActionOutcome,
   ErrorNotice,
+  Notice,
 } from '../parts/controls.tsx';
 import { formatCount } from '../parts/format.ts';
 import { useAction, useLoaded } from '../parts/hooks.ts';
 import { PagedTable } from '../parts/paged-table.tsx';
 import { fieldsOf, viewLink } from '../parts/links.ts';
 import { defaultKeyRange, hasPermission } from '../permissions.ts';
-import type { Session } from '../session.ts';
+import type { Session, ViewProps } from '../session.ts';
 import { AddIndex } from './add-index.tsx';
 import { IndexSearch } from './index-search.tsx';
 import { EMPTY_SEARCH, type Search } from './search.ts';
@@ -25,7 +26,7 @@ const POLL_MS = 1_000;
 /** The badge level of each index state. Any other state is shown as critical. */
 const LEVELS: Readonly<Record<string, string>> = { ready: 'ok', building: 'warning' };
 
-export function IndexesView({ session, query }: { session: Session; query: string }) {
+export function IndexesView({ session, query }: ViewProps) {
   const search = fieldsOf(query, { ...EMPTY_SEARCH, ...defaultKeyRange(session.access) });
   const Content = hasPermission(session.access, 'cluster:read') ? IndexListing : IndexByName;
   return <Content session={session} search={search} />;
@@ -46,10 +47,7 @@ function IndexByName({ session, search }: { session: Session; search: Search }) 
   );
 }
 
-/**
- * Shows the table of indexes, or the search in the selected one. A `#` before a column's name marks
- * the column as numeric.
- */
+/** Shows the table of indexes, or the search in the selected one. */
 function IndexListing({ session, search }: { session: Session; search: Search }) {
   const { kv, access } = session;
   const list = useLoaded(() => kv.call('IndexList', {}, { timeout: '3s' }), [kv], POLL_MS);
@@ -133,14 +131,10 @@ function IndexListing({ session, search }: { session: Session; search: Search })
           ],
         ]}
       />
-      {indexes?.map(
-        ({ namespace, name, detail, warning }) =>
-          (detail ?? warning) && (
-            <p key={`${namespace}/${name}`} class={detail ? 'notice critical' : 'notice warning'}>
-              <b>{name}:</b> {detail ?? warning}
-            </p>
-          ),
-      )}
+      {indexes?.map(({ name, detail, warning }) => {
+        const text = detail ?? warning;
+        return text && <Notice level={detail ? 'critical' : 'warning'} about={name} text={text} />;
+      })}
       <ActionOutcome of={action} />
     </>
   );

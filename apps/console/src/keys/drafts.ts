@@ -7,7 +7,8 @@
  * to the first user who logs in.
  */
 import type { Entry } from '@kvstore/client';
-import { useLayoutEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
+import { useWindowEvent } from '../parts/hooks.ts';
 import type { Session } from '../session.ts';
 import type { Changes } from './editable.ts';
 import type { KeyLocation } from './versions.ts';
@@ -32,7 +33,7 @@ class Drafts {
   set(place: KeyLocation, draft: Draft | undefined): void {
     if (draft === undefined) this.#drafts.delete(idOf(place));
     else this.#drafts.set(idOf(place), draft);
-    for (const listener of listeners) listener({});
+    dispatchEvent(new Event(DRAFTS_CHANGED));
   }
 
   clear(): void {
@@ -48,11 +49,7 @@ const idOf = ({ namespace, key }: KeyLocation): string => JSON.stringify([namesp
 const userOf = ({ credentials, access }: Session): string | undefined =>
   credentials && (credentials.username || access.principal);
 const byUser = new Map<string | undefined, Drafts>();
-/**
- * The state setters of the components that show drafts. Passing a new object makes a component
- * render again.
- */
-const listeners = new Set<(state: object) => void>();
+const DRAFTS_CHANGED = 'kvstore-drafts-changed';
 
 export function hasDrafts(): boolean {
   return [...byUser.values()].some(({ all }) => all.length > 0);
@@ -67,10 +64,7 @@ export function othersWithDrafts(session: Session): readonly string[] {
 /** Returns the drafts of the session's user, and re-renders the component when one changes. */
 export function useDrafts(session: Session): Drafts {
   const [, render] = useState({});
-  useLayoutEffect(() => {
-    listeners.add(render);
-    return () => void listeners.delete(render);
-  }, []);
+  useWindowEvent(DRAFTS_CHANGED, () => render({}));
   const user = userOf(session);
   // Drafts typed before any login are stored under `undefined`. The first user who logs in takes
   // them over.

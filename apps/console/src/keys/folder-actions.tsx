@@ -1,7 +1,7 @@
 /** The actions of a folder: create or open a key, upload files, and delete the folder. */
 import { KvError } from '@kvstore/client';
 import { useState } from 'preact/hooks';
-import { Field, FileButton, Form, Modal, ActionOutcome } from '../parts/controls.tsx';
+import { Field, FileButton, FormDialog, ActionOutcome } from '../parts/controls.tsx';
 import { plural } from '../parts/format.ts';
 import { useAction } from '../parts/hooks.ts';
 import { hasPermission, mayCreate } from '../permissions.ts';
@@ -86,34 +86,26 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
       </div>
       <ActionOutcome of={action} />
       {isNaming && (
-        <Modal title={title} onClose={() => setNaming(false)}>
-          <Form stacked onSubmit={({ key = '' }) => open(key)}>
-            <Field label="Name" name="key" defaultValue={newKeyPrefix} required />
-            {mayAddKeys && <p class="faint">If the key exists, it is opened.</p>}
-            <div class="row">
-              <button type="button" onClick={() => setNaming(false)}>
-                Cancel
-              </button>
-              <button class="primary">Continue</button>
-            </div>
-          </Form>
-        </Modal>
+        <FormDialog
+          title={title}
+          submitLabel="Continue"
+          onSubmit={({ key = '' }) => open(key)}
+          onClose={() => setNaming(false)}
+        >
+          <Field label="Name" name="key" defaultValue={newKeyPrefix} required />
+          {mayAddKeys && <p class="faint">If the key exists, it is opened.</p>}
+        </FormDialog>
       )}
       {deleteCount !== undefined && (
-        <Modal
+        <FormDialog
           title={`Delete everything in ${prefix}? It has ${plural(deleteCount, 'key')}.`}
+          submitLabel="Yes, delete"
+          isDangerous
+          onSubmit={({ message = '' }) => remove(message)}
           onClose={() => setDeleteCount(undefined)}
         >
-          <Form stacked onSubmit={({ message = '' }) => remove(message)}>
-            <Field label="Message" name="message" defaultValue={`Delete the folder ${prefix}`} />
-            <div class="row">
-              <button type="button" autofocus onClick={() => setDeleteCount(undefined)}>
-                Cancel
-              </button>
-              <button class="danger">Yes, delete</button>
-            </div>
-          </Form>
-        </Modal>
+          <Field label="Message" name="message" defaultValue={`Delete the folder ${prefix}`} />
+        </FormDialog>
       )}
     </>
   );

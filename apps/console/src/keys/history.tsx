@@ -50,7 +50,6 @@ export function History({ session, place, onRestore, onLoaded }: HistoryProps) {
         columns={[
           ['From', (entry) => radioButton('from', entry)],
           ['To', (entry) => radioButton('to', entry)],
-          // `#` marks a numeric column.
           ['#Revision', ({ revision }) => revision],
           // `removed` is 'delete' or 'expire', and is shown as "deleted" or "expired".
           ['Change', ({ removed, version }) => (removed ? `${removed}d` : `version ${version}`)],

@@ -46,7 +46,7 @@ export function KeyEditor(props: KeyProps) {
   } = useLoaded(
     () =>
       Promise.all([draft ? { entry: draft.openedEntry } : readKey(session, place), loadEditor()]),
-    [],
+    [session.kv],
   );
   return (
     <section aria-label="Key">

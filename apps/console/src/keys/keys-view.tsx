@@ -3,17 +3,17 @@
  * and the key.
  */
 import { useState } from 'preact/hooks';
-import { Field, Form, Select } from '../parts/controls.tsx';
 import { useLoaded } from '../parts/hooks.ts';
 import { defaultKeyRange, listablePrefixes, hasPermission } from '../permissions.ts';
-import type { Session } from '../session.ts';
-import { type Address, addressOf, folderOf, foldersOf, linkTo } from './address.ts';
+import type { Session, ViewProps } from '../session.ts';
+import { type Address, addressOf, folderOf, linkTo } from './address.ts';
 import { FolderActions } from './folder-actions.tsx';
+import { Breadcrumbs, FolderForm } from './folder-choice.tsx';
 import { FolderPast } from './folder-past.tsx';
 import { KeyEditor } from './key-editor.tsx';
 import { KeyList } from './key-list.tsx';
 
-export function KeysView({ session, query }: { session: Session; query: string }) {
+export function KeysView({ session, query }: ViewProps) {
   const { kv, access } = session;
   const listable = listablePrefixes(access);
   const address = addressToShow(query, access, listable);
@@ -32,8 +32,8 @@ export function KeysView({ session, query }: { session: Session; query: string }
   const isPastShown = mayReadPast && show !== undefined;
   const namespaces = useLoaded(() => kv.call('Namespaces', {}), [kv]);
   const folderLink = linkTo({ namespace, prefix, separator, order, show });
-  const openFolder = (fields: Readonly<Record<string, string>>): void => {
-    const link = linkTo({ ...fields, namespace: fields['namespace'] || 'default', order, show });
+  const openFolder = (folder: Address): void => {
+    const link = linkTo({ ...folder, order, show });
     // The URL may stay the same, so reload the listing explicitly.
     if (link === folderLink) onChanged();
     location.hash = link;
@@ -41,26 +41,16 @@ export function KeysView({ session, query }: { session: Session; query: string }
   return (
     <div class={key === undefined ? 'browser' : 'browser open'}>
       <div class="path">
-        <Path address={address} />
+        <Breadcrumbs address={address} linkOf={linkTo} />
         {mayReadPast && <FolderTabs address={address} />}
       </div>
       <section aria-label="Keys" key={linkTo({ namespace, prefix, separator, order })}>
-        <Form onSubmit={openFolder}>
-          <Field
-            label="Namespace"
-            name="namespace"
-            defaultValue={namespace}
-            choices={namespaces.value?.namespaces?.map(({ name = '' }) => name) ?? []}
-          />
-          <Field label="Prefix" name="prefix" defaultValue={prefix} />
-          <Select
-            label="Separator"
-            name="separator"
-            chosen={separator}
-            choices={[...new Set(['/', ':', '.', '', separator])].map((it) => [it, it || 'none'])}
-          />
-          <button>List</button>
-        </Form>
+        <FolderForm
+          address={address}
+          namespaces={namespaces.value}
+          submitLabel="List"
+          onFolder={openFolder}
+        />
         {isPastShown ? (
           <FolderPast
             session={session}
@@ -130,22 +120,5 @@ function FolderTabs({ address }: { address: Address }) {
         </a>
       ))}
     </nav>
-  );
-}
-
-/**
- * Breadcrumbs. Each link shows what its folder adds to the parent's prefix, and the root shows the
- * namespace.
- */
-function Path({ address }: { address: Address }) {
-  const folders = ['', ...foldersOf(address)];
-  return (
-    <p class="key" role="navigation" aria-label="Folders">
-      {folders.map((prefix, at) => (
-        <a href={linkTo({ ...address, prefix, key: undefined })}>
-          {prefix.slice(folders[at - 1]?.length) || address.namespace}
-        </a>
-      ))}
-    </p>
   );
 }

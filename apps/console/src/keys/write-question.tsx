@@ -1,5 +1,5 @@
 /** Asks before a key gets an earlier version or a file, and shows all that this writes. */
-import { Field, Form, Modal } from '../parts/controls.tsx';
+import { Field, FormDialog } from '../parts/controls.tsx';
 import { Difference } from './difference.tsx';
 import { stateOf } from './key-state.ts';
 import { type Edit, type Intent, needsTtl, nextState } from './next-state.ts';
@@ -20,30 +20,22 @@ export function WriteQuestion(props: WriteQuestionProps) {
     onConfirm();
   };
   return (
-    <Modal title={title} onClose={onClose}>
+    <FormDialog
+      title={title}
+      submitLabel={intent.kind === 'restore' ? 'Yes, restore' : 'Yes, replace'}
+      isDangerous
+      onSubmit={confirm}
+      onClose={onClose}
+    >
       <div class="changes">
         <Difference from={stateOf(edit.base)} to={nextState(intent, edit)} />
       </div>
-      <Form stacked onSubmit={confirm}>
-        {needsTtl(intent, edit) && (
-          <>
-            <p>Its time to live has run out, or it had a lease. Enter a new one, or "none".</p>
-            <Field
-              label="Time to live"
-              name="ttl"
-              required
-              value={edit.fields.ttl}
-              onText={onTtl}
-            />
-          </>
-        )}
-        <div class="row">
-          <button type="button" onClick={onClose}>
-            Cancel
-          </button>
-          <button class="danger">Yes, {intent.kind === 'restore' ? 'restore' : 'replace'}</button>
-        </div>
-      </Form>
-    </Modal>
+      {needsTtl(intent, edit) && (
+        <>
+          <p>Its time to live has run out, or it had a lease. Enter a new one, or "none".</p>
+          <Field label="Time to live" name="ttl" required value={edit.fields.ttl} onText={onTtl} />
+        </>
+      )}
+    </FormDialog>
   );
 }

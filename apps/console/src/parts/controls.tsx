@@ -10,6 +10,23 @@ export function Message({ text }: { text: string }) {
   return <>{splitAtCommands(text).map((part, i) => (i % 2 === 1 ? <code>{part}</code> : part))}</>;
 }
 
+export function Notice({
+  level,
+  about,
+  text,
+}: {
+  level: string;
+  about?: string | undefined;
+  text: string;
+}) {
+  return (
+    <p class={`notice ${level}`}>
+      {about && <b>{about}: </b>}
+      <Message text={text} />
+    </p>
+  );
+}
+
 export function ErrorNotice({ of }: { of: unknown }) {
   if (of === undefined) return null;
   return (
@@ -213,6 +230,31 @@ export function Modal({ title, onClose, children }: ModalProps) {
   );
 }
 
+interface FormDialogProps extends Pick<FormProps, 'onSubmit' | 'children'> {
+  readonly title: string;
+  readonly submitLabel: string;
+  /** Whether submitting destroys something. Cancel then has the focus. */
+  readonly isDangerous?: boolean;
+  readonly onClose: () => void;
+}
+
+export function FormDialog(props: FormDialogProps) {
+  const { title, submitLabel, isDangerous = false, onSubmit, onClose, children } = props;
+  return (
+    <Modal title={title} onClose={onClose}>
+      <Form stacked onSubmit={onSubmit}>
+        {children}
+        <div class="row">
+          <button type="button" autofocus={isDangerous} onClick={onClose}>
+            Cancel
+          </button>
+          <button class={isDangerous ? 'danger' : 'primary'}>{submitLabel}</button>
+        </div>
+      </Form>
+    </Modal>
+  );
+}
+
 interface QuestionProps {
   readonly text: string;
   /** The verb on the confirmation button, such as `delete` in "Yes, delete". */
@@ -284,7 +326,7 @@ export interface TableProps<Row> {
   readonly idOf: (row: Row) => string | number | undefined;
   /**
    * A column title that begins with `#` marks a numeric column. The `Actions` column stays in view
-   * on a phone. A `false` element is skipped, which allows conditional columns.
+   * beside wide rows. A `false` element is skipped, which allows conditional columns.
    */
   readonly columns: readonly (Column<Row> | false)[];
   /** The content to show if there are no rows. */

@@ -2,6 +2,7 @@
  * Loads a large part of the console on first use. Each such part is a separate script that sets one
  * global variable.
  */
+import { KvError } from '@kvstore/client';
 import { STORE_URL } from '../session.ts';
 
 /**
@@ -12,7 +13,8 @@ export async function loadScript<Module>(name: 'editor' | 'plot'): Promise<Modul
   const loaded = () => (globalThis as Record<string, unknown>)[`kv_${name}`] as Module | undefined;
   if (loaded() === undefined) {
     const answer = await fetch(`${STORE_URL}console/${name}.js`);
-    if (!answer.ok) throw new Error(`The ${name} cannot be loaded: status ${answer.status}.`);
+    if (!answer.ok)
+      throw new KvError('UNAVAILABLE', `The ${name} cannot be loaded: status ${answer.status}.`);
     const text = await answer.text();
     // A concurrent call may have run the script during the download.
     if (loaded() === undefined) {

@@ -3,7 +3,7 @@ import type { ReplyOf } from '@kvstore/client';
 import { useState } from 'preact/hooks';
 import { indentJson } from '../keys/formats.ts';
 import { KeyLink } from '../keys/key-link.tsx';
-import { ErrorNotice } from '../parts/controls.tsx';
+import { ActionOutcome, ErrorNotice } from '../parts/controls.tsx';
 import { formatCount } from '../parts/format.ts';
 import { useAction, useLoaded } from '../parts/hooks.ts';
 import { viewLink } from '../parts/links.ts';
@@ -69,7 +69,7 @@ function StoredValues({
       <button onClick={() => action.run(check)}>
         {cursor === '' ? 'Check stored values' : 'Check the next values'}
       </button>
-      <ErrorNotice of={action.error} />
+      <ActionOutcome of={action} />
       {page && (
         <PagedTable
           noun="violations"

@@ -7,10 +7,12 @@ import { useAction, useLoaded } from '../parts/hooks.ts';
 import { fieldsOf, viewLink } from '../parts/links.ts';
 import { PagedTable } from '../parts/paged-table.tsx';
 import { defaultKeyRange, hasPermission } from '../permissions.ts';
-import type { Session } from '../session.ts';
+import type { Session, ViewProps } from '../session.ts';
 import { SchemaDetails, schemaLink } from './schema-details.tsx';
 
-export function SchemasView({ session, query }: { session: Session; query: string }) {
+const POLL_MS = 5_000;
+
+export function SchemasView({ session, query }: ViewProps) {
   const defaults = {
     namespace: defaultKeyRange(session.access).namespace,
     prefix: '',
@@ -27,7 +29,6 @@ export function SchemasView({ session, query }: { session: Session; query: strin
   );
 }
 
-/** The table of schemas. A `#` before a column's title marks the column as numeric. */
 function SchemaList({
   session: { kv, access },
   namespace,
@@ -35,7 +36,7 @@ function SchemaList({
   session: Session;
   namespace: string;
 }) {
-  const list = useLoaded(() => kv.call('SchemaList', { namespace }), [kv]);
+  const list = useLoaded(() => kv.call('SchemaList', { namespace }), [kv], POLL_MS);
   const action = useAction(list.reload);
   const remove = async (prefix: string): Promise<string> => {
     await kv.call('SchemaDelete', { namespace, prefix });

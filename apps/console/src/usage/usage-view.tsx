@@ -1,15 +1,16 @@
 /**
  * Shows the space usage of a namespace as a treemap, and the hottest keys as bars. The URL holds
- * the selected folder. A leading `#` in a column title marks a numeric column.
+ * the selected folder.
  */
 import type { KvClient, Usage } from '@kvstore/client';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { type Address, addressOf, foldersOf, linkTo } from '../keys/address.ts';
-import { Field, Form, ErrorNotice, Select, Table } from '../parts/controls.tsx';
+import { type Address, addressOf, linkTo } from '../keys/address.ts';
+import { Breadcrumbs, FolderForm } from '../keys/folder-choice.tsx';
+import { ErrorNotice, Table } from '../parts/controls.tsx';
 import { formatBytes, formatCount, plural } from '../parts/format.ts';
 import { useLoaded } from '../parts/hooks.ts';
 import { defaultKeyRange, hasPermission } from '../permissions.ts';
-import type { Session } from '../session.ts';
+import type { ViewProps } from '../session.ts';
 import { tilesOf } from './treemap.ts';
 
 const GROUPS_MAX = 20;
@@ -18,50 +19,29 @@ const HOT_KEYS_POLL_MS = 2_000;
 const usageLink = (folderAddress: Parameters<typeof linkTo>[0]): string =>
   linkTo(folderAddress).replace('#keys', '#usage');
 
-export function UsageView({
-  session: { kv, access: permissions },
-  query,
-}: {
-  session: Session;
-  query: string;
-}) {
+export function UsageView({ session: { kv, access: permissions }, query }: ViewProps) {
   const folderAddress = addressOf(query, defaultKeyRange(permissions));
-  const { namespace, prefix, separator } = folderAddress;
   // The count is part of the section's `key`. Raising it remounts `Sizes`, which measures the same
   // folder again.
   const [refreshCount, setRefreshCount] = useState(0);
   const namespaces = useLoaded(() => kv.call('Namespaces', {}), [kv]);
-  const measure = (fields: Readonly<Record<string, string>>): void => {
-    const link = usageLink({ ...fields, namespace: fields['namespace'] || 'default' });
+  const measure = (folder: Address): void => {
+    const link = usageLink(folder);
     if (link === usageLink(folderAddress)) setRefreshCount(refreshCount + 1);
     location.hash = link;
   };
   return (
     <>
       <section key={`${refreshCount} ${usageLink(folderAddress)}`}>
-        <Form onSubmit={measure}>
-          <Field
-            label="Namespace"
-            name="namespace"
-            defaultValue={namespace}
-            choices={namespaces.value?.namespaces?.map(({ name = '' }) => name) ?? []}
-          />
-          <Field label="Prefix" name="prefix" defaultValue={prefix} />
-          <Select
-            label="Separator"
-            name="separator"
-            chosen={separator}
-            choices={[...new Set(['/', ':', '.', '', separator])].map((it) => [it, it || 'none'])}
-          />
-          <button>Measure</button>
-        </Form>
-        <p class="path key" role="navigation" aria-label="Folders">
-          {['', ...foldersOf(folderAddress)].map((folder, depth, all) => (
-            <a href={usageLink({ namespace, separator, prefix: folder })}>
-              {folder.slice(all[depth - 1]?.length) || namespace}
-            </a>
-          ))}
-        </p>
+        <FolderForm
+          address={folderAddress}
+          namespaces={namespaces.value}
+          submitLabel="Measure"
+          onFolder={measure}
+        />
+        <div class="path">
+          <Breadcrumbs address={folderAddress} linkOf={usageLink} />
+        </div>
         <Sizes kv={kv} address={folderAddress} />
       </section>
       {hasPermission(permissions, 'cluster:read') && <HotKeys kv={kv} />}
@@ -82,7 +62,7 @@ function Sizes({
   const options = { delimiter: separator, limit: GROUPS_MAX, signal: scanAborter.signal };
   const { value: usage, error } = useLoaded(
     () => kv.namespace(namespace).usage(prefix, options),
-    [],
+    [kv],
   );
   if (usage === undefined)
     return error ? <ErrorNotice of={error} /> : <p class="faint">Counting…</p>;

@@ -4,9 +4,10 @@
  *
  * Invariant: after an outage, reading continues at the same cursor, so no change is missed or shown twice.
  */
-import { Entry, type KvClient, KvError, type ReplyOf } from '@kvstore/client';
+import { Entry, type KvClient, type ReplyOf } from '@kvstore/client';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { previewOf } from '../keys/editable.ts';
+import { isOutage } from '../parts/hooks.ts';
 
 export type Watched = Readonly<Record<'namespace' | 'prefix' | 'after', string>>;
 type Change = NonNullable<ReplyOf<'Changes'>['changes']>[number];
@@ -77,12 +78,6 @@ export function useEvents(kv: KvClient, watched: Watched, isPaused: boolean): Ev
     };
   }, [kv, isPaused]);
   return events;
-}
-
-export function isOutage(error: unknown): boolean {
-  return (
-    KvError.is(error) && (error.retryable || KvError.is(error, 'UNAVAILABLE', 'DEADLINE_EXCEEDED'))
-  );
 }
 
 function rowOf(change: Change) {

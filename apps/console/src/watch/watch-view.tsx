@@ -5,15 +5,15 @@
 import type { KvClient } from '@kvstore/client';
 import { useState } from 'preact/hooks';
 import { KeyLink } from '../keys/key-link.tsx';
-import { Field, Form, ErrorNotice, Table } from '../parts/controls.tsx';
+import { ActionOutcome, Field, Form, ErrorNotice, Table } from '../parts/controls.tsx';
 import { formatCount, formatTime } from '../parts/format.ts';
-import { useAction } from '../parts/hooks.ts';
+import { isOutage, useAction } from '../parts/hooks.ts';
 import { type Fields, fieldsOf, viewLink } from '../parts/links.ts';
 import { defaultKeyRange } from '../permissions.ts';
-import type { Session } from '../session.ts';
-import { isOutage, useEvents, type Watched } from './events.ts';
+import type { ViewProps } from '../session.ts';
+import { useEvents, type Watched } from './events.ts';
 
-export function WatchView({ session: { kv, access }, query }: { session: Session; query: string }) {
+export function WatchView({ session: { kv, access }, query }: ViewProps) {
   const watched = fieldsOf(query, { ...defaultKeyRange(access), after: '' });
   const [restartCount, setRestartCount] = useState(0);
   const action = useAction();
@@ -39,13 +39,12 @@ export function WatchView({ session: { kv, access }, query }: { session: Session
         <Field label="After revision" name="after" type="number" placeholder="current" />
         <button class="primary">Watch</button>
       </Form>
-      <ErrorNotice of={action.error} />
+      <ActionOutcome of={action} />
       {watched.after !== '' && <Changes key={restartCount} kv={kv} watched={watched} />}
     </section>
   );
 }
 
-/** The live table of changes. A `#` before a column's name makes `Table` style that column as numeric. */
 function Changes({ kv, watched }: { kv: KvClient; watched: Watched }) {
   const [isPaused, setPaused] = useState(false);
   const { rows, total, error } = useEvents(kv, watched, isPaused);
