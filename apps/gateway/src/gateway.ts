@@ -10,7 +10,7 @@
 import 'reflect-metadata';
 import type { IncomingMessage } from 'node:http';
 import { needsUpgrade } from '@kvstore/cluster-client';
-import { failure, describeMemberFaults, isFailure } from '@kvstore/contract';
+import { failure, memberFaults, isFailure } from '@kvstore/contract';
 import { API_FEATURES } from '@kvstore/features/api';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { HttpApp, closingResponse } from '@kvstore/nest-kit';
@@ -327,10 +327,7 @@ async function faultyMembers({ kv, identity }: Service): Promise<string | undefi
   const nodes = await kv.status(STATUS_TIMEOUT_MS);
   if (isFailure(nodes)) return nodes.detail;
   const members = clusterStatus(identity, nodes, kv).groups.flatMap((group) => group.members);
-  const faulty = members.flatMap((member) => {
-    const faults = describeMemberFaults(member);
-    return faults.length === 0 ? [] : [`${member.node}: ${faults.join(', ')}`];
-  });
+  const faulty = members.flatMap(memberFaults).map(({ member, text }) => `${member}: ${text}`);
   return faulty.length === 0 ? undefined : faulty.join('; ');
 }
 

@@ -9,7 +9,7 @@ import type { FeatureConfig } from '@kvstore/features/options';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { CertificatesInUse } from '@kvstore/outbound';
 import { type HealthRegistry } from '@kvstore/process';
-import { clusterWarnings, type Service } from '@kvstore/service';
+import { processProblems, type Service } from '@kvstore/service';
 
 const STATUS_TIMEOUT_MS = 1_000;
 
@@ -24,10 +24,9 @@ export function addWarningChecks(
   const addCheck = (topic: ProcessWarning['topic'], publicTextOf: (text: string) => string): void =>
     health.addAsyncNote(topic, async () => {
       const nodes = await kv.status(STATUS_TIMEOUT_MS);
-      const warnings = clusterWarnings(identity, isFailure(nodes) ? [] : nodes);
-      const lines = warnings
-        .filter((each) => each.topic === topic)
-        .map(({ names, text }) => `${names}: ${publicTextOf(text)}`);
+      const lines = processProblems(identity, isFailure(nodes) ? [] : nodes)
+        .filter(({ code }) => code === topic)
+        .map(({ member, text }) => `${member}: ${publicTextOf(text)}`);
       return lines.join('; ') || undefined;
     });
   // The page may be readable without credentials, so hide the warning's text, which names the

@@ -251,6 +251,11 @@ test('a sink delivers nothing while its owner lacks read permission, not even ev
   misbehave = undefined;
   await admin.put('own/after', '');
   await untilState('denied', /maker lacks kvstore:list/);
+  const sinkProblems = async () =>
+    (await admin.call('Status', {})).problems?.filter(({ code }) => code === 'sink');
+  expect(await sinkProblems()).toMatchObject([
+    { subject: 'out', text: expect.stringContaining('is denied') },
+  ]);
   const before = metric('failures_total');
   await eventually('it has tried again', () => metric('failures_total') > before);
   expect(metric('failing')).toBe(1);
@@ -258,6 +263,7 @@ test('a sink delivers nothing while its owner lacks read permission, not even ev
   await admin.call('SinkResume', { name: 'out' });
   await untilReceived('own/after');
   expect(keys()).toEqual(['own/before', 'own/after']);
+  await eventually('the problem is gone', async () => (await sinkProblems())?.length === 0);
   await admin.call('SinkRemove', { name: 'out' });
 });
 

@@ -193,5 +193,6 @@ export { type LiveQueryResolver, type WatchCall } from './watch/watch-target.ts'
 export { Watches } from './watch/watches.ts';
 export { Watching } from './watch/watching.ts';
 export { openSharedState } from './threads/open-shared-state.ts';
-export { clusterWarnings } from './status/cluster-warnings.ts';
+export { processProblems } from './status/problems/process-problems.ts';
+export type { FeatureStatus } from './operations/operation.ts';
 export type { LdapSessions } from './auth/ldap-sessions.ts';

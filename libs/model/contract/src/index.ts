@@ -146,7 +146,10 @@ export type { Frame, FrameIdentity, FrameSecret, Sender } from './frame.ts';
 export { LeaseBoard } from './lease-board.ts';
 export type { GrantedLease, Moment } from './lease-board.ts';
 export { Limits, SAMPLES_SEPARATOR } from './limits.ts';
-export { faultLineOf, describeMemberFaults, isDirectoryFault } from './member-faults.ts';
+export { isDirectoryFault, memberFaults } from './member-faults.ts';
+export { faultLineOf, faultsOf, problem, problemLine } from './problems.ts';
+export type { Problem, ProblemCode } from './problems.ts';
+export { problemsIn } from './previous-status.ts';
 export type { DirectoryFault, DiskFault, MemberFault } from './member-faults.ts';
 export { checkMemberRequest, isStoragesBehind, STORAGES_BEHIND } from './members.ts';
 export type {
@@ -272,9 +275,4 @@ export type {
 } from './usage.ts';
 export type { EncryptionRequest, EncryptionState } from './encryption.ts';
 export { BACKUP_ID, OPEN_STORE_WARNING } from './backups.ts';
-export {
-  checkStop,
-  findOwnFaultWarning,
-  rollingUpgradeObstacle,
-  type StopVerdict,
-} from './stop-check.ts';
+export { checkStop, rollingUpgradeObstacle, type StopVerdict, whyUnfit } from './stop-check.ts';

@@ -1,4 +1,5 @@
 /** Why a member can be unhealthy: the API's codes, and their descriptions for operators. */
+import { type MemberService, type Problem, problem, type ProblemCode } from './problems.ts';
 
 /** The directory at the data path is not the one that the process opened. */
 export type DirectoryFault = 'directory-missing' | 'directory-replaced';
@@ -29,6 +30,7 @@ interface PartHealth {
  * those of its consensus service.
  */
 export interface MemberHealth extends PartHealth {
+  readonly node?: string | undefined;
   readonly raft_state?: string | null | undefined;
   readonly storage?: PartHealth | null | undefined;
 }
@@ -36,7 +38,7 @@ export interface MemberHealth extends PartHealth {
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
   'directory-missing': 'has lost its data directory',
   'directory-replaced': 'has had its data directory replaced',
-  'directory-new': 'has started without its data: replace the member (kvstore docs recovery)',
+  'directory-new': 'has started without its data',
   'disk-stalled': 'has a stalled disk',
   'disk-failing': 'has a failing disk',
   'disk-full': 'has a full disk',
@@ -45,41 +47,36 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
   slow: 'is slow: it is still applying one log entry',
 } satisfies Record<MemberFault, string>;
 
-/**
- * Describes each fault, starting with the affected service (`consensus` or `storage`). Empty for a
- * healthy member.
- */
-export function describeMemberFaults(member: MemberHealth): readonly string[] {
-  const { raft_state: state, healthy, fault, storage } = member;
+interface ServiceFault {
+  readonly code: ProblemCode;
+  readonly text: string;
+}
+
+const SILENT: ServiceFault = { code: 'member-silent', text: 'does not answer' };
+
+/** Empty for a healthy member. A fault that consensus and storage share is listed once. */
+export function memberFaults(member: MemberHealth): readonly Problem[] {
+  const consensus = member.raft_state ? faultOf(member, 'lags or has a full disk') : SILENT;
+  const storage = member.storage
+    ? faultOf(member.storage, 'does not serve or has a full disk')
+    : SILENT;
+  const of = (service: MemberService | 'both', fault: ServiceFault | undefined): Problem[] => {
+    if (fault === undefined) return [];
+    const text = service === 'both' ? fault.text : `${service} ${fault.text}`;
+    const services = service === 'both' ? (['consensus', 'storage'] as const) : [service];
+    return [problem(fault.code, text, { member: member.node, services })];
+  };
   // The consensus reports this fault for its storage, which is too busy to answer.
-  if (fault === 'slow') return [`storage ${descriptionOf(fault)}`];
-  const faults: string[] = [];
-  if (!state) {
-    faults.push('consensus does not answer');
-  } else if (!healthy) {
-    faults.push(`consensus ${descriptionOf(fault) ?? 'lags or has a full disk'}`);
-  }
-  if (!storage) {
-    faults.push('storage does not answer');
-  } else if (!storage.healthy) {
-    faults.push(`storage ${descriptionOf(storage.fault) ?? 'does not serve or has a full disk'}`);
-  }
-  return faults;
+  if (consensus?.code === 'slow') return of('storage', consensus);
+  const isShared = consensus?.code === storage?.code && consensus?.code !== 'member-unhealthy';
+  if (isShared) return of('both', consensus);
+  return [...of('consensus', consensus), ...of('storage', storage)];
 }
 
-/** Returns undefined if the fault code is missing, or unknown to this version. */
-function descriptionOf(fault: PartHealth['fault']): string | undefined {
-  return DESCRIPTIONS[fault ?? ''];
-}
-
-/**
- * Describes the faults in one line. A fault shared by consensus and storage is named once.
- * Undefined for a healthy member.
- */
-export function faultLineOf(member: MemberHealth): string | undefined {
-  const faults = describeMemberFaults(member);
-  if (faults.length === 0) return undefined;
-  // Compare the descriptions without their first word, the service's name.
-  const [first, second] = faults.map((fault) => fault.slice(fault.indexOf(' ') + 1));
-  return first === second ? first : faults.join('; ');
+/** `unexplained` describes a fault whose code is missing, or unknown to this version. */
+function faultOf({ healthy, fault }: PartHealth, unexplained: string): ServiceFault | undefined {
+  if (healthy === true) return undefined;
+  const text = DESCRIPTIONS[fault ?? ''];
+  if (text === undefined) return { code: 'member-unhealthy', text: unexplained };
+  return { code: fault as MemberFault, text };
 }

@@ -5,7 +5,8 @@
  * is fit if its consensus and storage are healthy, and both have reached the entry at which the
  * leader's log ended when the check began. Its disk must not be full either.
  */
-import { faultLineOf, isDirectoryFault, type MemberHealth } from './member-faults.ts';
+import { isDirectoryFault, memberFaults, type MemberHealth } from './member-faults.ts';
+import { faultLineOf } from './problems.ts';
 import { LEVEL_FLOOR, type ProcessWarning } from './status.ts';
 
 export interface StopVerdict {
@@ -29,7 +30,6 @@ interface MemberListing {
 }
 
 type Report = MemberHealth & {
-  readonly node?: string;
   readonly match_index?: Maybe<number>;
   readonly storage?: Maybe<{ readonly applied_index?: number }>;
 };
@@ -75,9 +75,8 @@ export async function checkStop(
   // The end of the leader's log, which a voter must reach to be fit. No member is ahead of the
   // leader, so take the highest `match_index`.
   const targetIndex = Math.max(...members.map((each) => each.match_index ?? 0));
-  // A member is catching up if it is healthy (`faultLineOf` finds no fault) but still behind.
   const isCatchingUp = (report: Report): boolean =>
-    faultLineOf(report) === undefined && reachedIndexOf(report) < targetIndex;
+    memberFaults(report).length === 0 && reachedIndexOf(report) < targetIndex;
   let latestStatus = await status();
   for (const ms of PAUSES_MS) {
     if (!reportsIn(latestStatus).some(isCatchingUp)) break;
@@ -99,9 +98,9 @@ export function rollingUpgradeObstacle(status: { readonly feature_level?: Maybe<
   return `The store has feature level ${level}, and a rolling upgrade needs ${LEVEL_FLOOR}, that of the previous release. Stop the whole store, upgrade every process, and start it without feature_level_limit.`;
 }
 
-/** Returns the verdict's warning that `node` itself is unfit, if there is one. */
-export function findOwnFaultWarning({ warnings }: StopVerdict, node: string): string | undefined {
-  return warnings.find((warning) => warning.startsWith(`${node}: `));
+/** Undefined if the member is healthy, has reached the entry `targetIndex`, and has disk space. */
+export function whyUnfit(node: string | undefined, status: Status, targetIndex: number) {
+  return unfitReason(reportOf(node, status), targetIndex) ?? fullDiskFaultOf(node, status);
 }
 
 /**
@@ -123,7 +122,7 @@ function decideVerdict(
   const voters = members.filter(({ role }) => role === 'voter').map((each) => each.node);
   const otherVoters = voters.filter((each) => each !== node);
   const faultLines = (name: string | undefined): readonly string[] => {
-    const fault = unfitReason(reportOf(name, status), targetIndex) ?? fullDiskFaultOf(name, status);
+    const fault = whyUnfit(name, status, targetIndex);
     return fault === undefined ? [] : [`${name}: ${fault}.`];
   };
   const faultsOfOthers = otherVoters.flatMap(faultLines);
@@ -154,7 +153,7 @@ function decideVerdict(
 
 function unfitReason(report: Report, targetIndex: number): string | undefined {
   const reached = reachedIndexOf(report);
-  const fault = faultLineOf(report);
+  const fault = faultLineOf(memberFaults(report));
   if (fault !== undefined) return fault;
   const isBehind = reached < targetIndex;
   if (!isBehind) return undefined;

@@ -52,9 +52,9 @@ export { isStoreFull } from './space/full-store.ts';
 export { reportWork } from './space/work-reporter.ts';
 export {
   describeHold,
-  describeShortages,
   failedWriteMessage,
   fullStoreMessage,
   newestStorageOf,
+  ownWorkOf,
   wayOut,
 } from './space/way-out.ts';

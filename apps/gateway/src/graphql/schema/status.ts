@@ -32,6 +32,26 @@ type ClusterStatus {
   history: HistoryStatus
   "The disk capacity and request capacity of each node that responded."
   capacity: [Capacity!]!
+  "Everything that needs an operator's attention, critical problems first."
+  problems: [StatusProblem!]!
+}
+
+"A condition that needs an operator's attention."
+type StatusProblem {
+  "The kind of problem, such as \`disk-stalled\`. \`kvstore docs health\` lists the codes."
+  code: String!
+  "The severity of the problem: \`critical\` or \`warning\`."
+  level: String!
+  "The affected member or gateway, or null if the problem concerns the whole store."
+  member: String
+  "The member's services that the problem makes unhealthy: \`consensus\`, \`storage\`, both or none."
+  services: [String!]!
+  "The name of the affected sink or namespace, if any."
+  subject: String
+  "A description of what is wrong. The wording may change, so programs should use \`code\`."
+  text: String!
+  "The recommended action."
+  remedy: String!
 }
 
 "The current and projected usage of one resource of a node."
@@ -130,18 +150,7 @@ type MemberStatus {
   matchIndex: BigInt
   "Whether the member keeps up with replication."
   healthy: Boolean!
-  """
-  The reason why the member's consensus service is unhealthy, or null if no fault is known:
-  - \`disk-stalled\`: a test write has hung for 5 seconds.
-  - \`disk-failing\`: the disk reports I/O errors, or is read-only.
-  - \`disk-full\`: the disk has no free space.
-  - \`no-descriptors\`: the process has run out of file descriptors.
-  - \`directory-missing\`: the data directory was removed or moved.
-  - \`directory-replaced\`: another directory took the place of the data directory.
-  - \`directory-new\`: the service was started without its data, so the member must be replaced.
-  - \`stuck\`: the service is behind, and makes no progress.
-  - \`slow\`: the node has been applying one log entry for more than 5 seconds, and still advances.
-  """
+  "The code of the problem that makes the member's consensus service unhealthy, if it is known."
   fault: String
   "The host name of the machine that runs the member's consensus service."
   host: String
@@ -169,16 +178,7 @@ type StorageStatus {
   durableIndex: BigInt!
   "Whether the storage replica can serve requests."
   healthy: Boolean!
-  """
-  The reason why the storage replica is unhealthy, or null if no fault is known:
-  - \`disk-stalled\`: a test write has hung for 5 seconds.
-  - \`disk-failing\`: the disk reports I/O errors, or is read-only.
-  - \`disk-full\`: the disk has no free space.
-  - \`no-descriptors\`: the process has run out of file descriptors.
-  - \`directory-missing\`: the data directory was removed or moved.
-  - \`directory-replaced\`: another directory took the place of the data directory.
-  - \`stuck\`: the service is behind, and makes no progress.
-  """
+  "The code of the problem that makes the storage replica unhealthy, if it is known."
   fault: String
   "The host name of the machine that runs the storage replica."
   host: String

@@ -24,9 +24,16 @@ test('the status is JSON with a request id, for any client that accepts it', asy
   }
 });
 
+async function memberWaitMsOf(timeout: string): Promise<number | undefined> {
+  const asked = jest.spyOn(gateway.client.admin, 'status');
+  await gateway.request(`/api/v1/admin/status?timeout=${timeout}`);
+  const [waitMs] = asked.mock.calls[0] ?? [];
+  asked.mockRestore();
+  return waitMs;
+}
+
 test('the timeout of a status request reaches the cluster', async () => {
-  await gateway.request('/api/v1/admin/status?timeout=2s');
-  expect(gateway.client.lastTimeoutMs).toBe(2_000);
+  expect(await memberWaitMsOf('2s')).toBe(2_000);
   expect(problemOf(await gateway.request('/api/v1/admin/status?timeout=2h')).code).toBe(
     'INVALID_ARGUMENT',
   );
@@ -36,8 +43,7 @@ test.each([
   ['9s', 5_000],
   ['60s', 30_000],
 ])('a frozen member cannot use up a timeout of %s', async (timeout, waitMs) => {
-  await gateway.request(`/api/v1/admin/status?timeout=${timeout}`);
-  expect(gateway.client.lastTimeoutMs).toBe(waitMs);
+  expect(await memberWaitMsOf(timeout)).toBe(waitMs);
 });
 
 test('readiness depends on the cluster, and liveness does not', async () => {
@@ -74,9 +80,7 @@ test('member faults are noted in the readiness report', async () => {
   expect(answer.status).toBe(200);
   expect(answer.json()).toMatchObject({
     checks: {
-      members:
-        'node-2: storage does not serve or has a full disk; ' +
-        'node-3: consensus does not answer, storage does not answer',
+      members: 'node-2: storage does not serve or has a full disk; node-3: does not answer',
     },
   });
 });

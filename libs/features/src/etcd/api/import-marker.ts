@@ -27,5 +27,5 @@ export async function unfinishedImport(
   } as const;
   const { kind } = await client.get(request, Math.min(timeoutMs, READ_MS_MAX));
   if (kind !== 'found') return undefined;
-  return `The import from etcd into the namespace ${namespace} is not finished, so do not switch yet. If kvstore import --from-etcd has stopped, run it again.`;
+  return `The import from etcd into the namespace ${namespace} is not finished, so do not switch yet.`;
 }

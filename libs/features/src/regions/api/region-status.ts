@@ -4,23 +4,24 @@
  * to this gateway's last poll.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { ReplyOf } from '@kvstore/api';
 import { isFailure } from '@kvstore/contract';
-import type { OperationContext } from '@kvstore/service';
+import type { FeatureStatus, OperationContext } from '@kvstore/service';
 import { regionOf } from './region-worker.ts';
 
 const QUORUM_WAIT_MS = 2_000;
 
-export async function regionStatus(context: OperationContext): Promise<ReplyOf<'Status'>> {
+export async function regionStatus(context: OperationContext): Promise<FeatureStatus> {
   const { mirror, active } = await documentsOf(context);
+  const { failover } = regionOf(context);
   return {
     mirror: mirror ?? null,
-    failover: regionOf(context).failover?.summary ?? null,
+    failover: failover?.summary ?? null,
+    isFailoverImpaired: failover?.isImpaired ?? false,
     active: active ?? [],
   };
 }
 
-async function documentsOf(context: OperationContext): Promise<ReplyOf<'Status'>> {
+async function documentsOf(context: OperationContext): Promise<FeatureStatus> {
   const { client, gateway, timeoutMs } = context;
   const follower = regionOf(context).mirror?.follower;
   if (follower === undefined) return {};

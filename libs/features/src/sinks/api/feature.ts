@@ -24,4 +24,5 @@ export const sinksApi = {
     pathParameters: { 'sinks/name': 'The name of a sink.' },
   },
   traits: { Changes: { isLongRunning: true, reservesMemory: true } },
+  readStatus: async (context) => (await import('./sink-status.ts')).sinkStatus(context),
 } satisfies ApiFeature;

@@ -2339,6 +2339,23 @@ export interface Tuning {
   readonly write_bytes: number;
 }
 
+export interface StatusProblem {
+  /** The kind of problem, such as "disk-stalled". `kvstore docs health` lists the codes. Later versions may add more. */
+  readonly code: string;
+  /** "critical" or "warning". */
+  readonly level: string;
+  /** The affected member or gateway. Unset if the problem concerns the whole store. */
+  readonly member: string | undefined;
+  /** The member's services that the problem makes unhealthy: "consensus", "storage", both or none. */
+  readonly services: readonly string[];
+  /** The name of the affected sink or namespace, if any. */
+  readonly subject: string | undefined;
+  /** What is wrong. The wording may change, so programs should use `code`. */
+  readonly text: string;
+  /** The recommended action. */
+  readonly remedy: string;
+}
+
 /** The status of the cluster. A field is unset if no node reported it. */
 export interface StatusResponse {
   readonly cluster_id: string;
@@ -2376,7 +2393,7 @@ export interface StatusResponse {
   readonly plain_traffic: readonly string[];
   /** The 20 quotas with the highest usage, fullest first. */
   readonly quotas: readonly Quota[];
-  /** Warnings about full disks, wrong clocks, master keys, certificates, host names without an answer, nats-servers, and unfinished imports. */
+  /** Some of `problems`, as sentences. Use `problems` instead. */
   readonly warnings: readonly string[];
   /** The role and replication lag of this store. Unset unless the gateway has `mirror.peer` or `follow`. */
   readonly mirror: Mirror | undefined;
@@ -2389,6 +2406,8 @@ export interface StatusResponse {
   readonly active: readonly ActiveNamespace[];
   /** The memory allocation of each responding node that has `tuning: auto`. */
   readonly tuning: readonly Tuning[];
+  /** Everything that needs an operator's attention, critical problems first. A gateway of 0.7.0 does not send this list. */
+  readonly problems: readonly StatusProblem[];
 }
 
 export type AdviceRequest = Readonly<Record<never, never>>;

@@ -1236,6 +1236,15 @@ const Tuning = message('Tuning', [
   ['block_cache_bytes', 3, 'uint64', 'one'],
   ['write_bytes', 4, 'uint64', 'one'],
 ]);
+const StatusProblem = message('StatusProblem', [
+  ['code', 1, 'text', 'one'],
+  ['level', 2, 'text', 'one'],
+  ['member', 3, 'text', 'optional'],
+  ['services', 4, 'text', 'list'],
+  ['subject', 5, 'text', 'optional'],
+  ['text', 6, 'text', 'one'],
+  ['remedy', 7, 'text', 'one'],
+]);
 const StatusResponse = message('StatusResponse', [
   ['cluster_id', 1, 'text', 'one'],
   ['cluster', 2, 'text', 'one'],
@@ -1260,6 +1269,7 @@ const StatusResponse = message('StatusResponse', [
   ['failover', 21, 'text', 'optional'],
   ['active', 22, ActiveNamespace, 'list'],
   ['tuning', 23, Tuning, 'list'],
+  ['problems', 42, StatusProblem, 'list'],
 ]);
 const AdviceRequest = message('AdviceRequest', []);
 const Finding = message('Finding', [

@@ -135,15 +135,24 @@ export type Handler<Name extends HandlerName> = (
   context: OperationContext,
 ) => Promise<OutputOf<Name> | Failure>;
 
+/** The features' fields of the `Status` reply, and further facts for its list of problems. */
+export interface FeatureStatus extends Pick<
+  ReplyOf<'Status'>,
+  'quotas' | 'mirror' | 'failover' | 'active'
+> {
+  readonly isFailoverImpaired?: boolean;
+  readonly sinks?: ReplyOf<'SinkList'>['sinks'];
+}
+
 /** A feature that contributes fields to the `Status` reply. */
 export interface StatusSource {
   /** Returns the fields that the feature derives from the nodes' answers. */
-  status?(nodes: readonly NodeStatus[]): ReplyOf<'Status'>;
+  status?(nodes: readonly NodeStatus[]): FeatureStatus;
   /**
    * Returns the fields that the feature has to read itself. Runs while the nodes are being queried.
    * Must answer within the timeout, even without a quorum.
    */
-  readStatus?(context: OperationContext): Promise<ReplyOf<'Status'>>;
+  readStatus?(context: OperationContext): Promise<FeatureStatus>;
 }
 
 export type Endpoint<C extends Call, Answer = void> = (call: C) => Promise<Answer>;

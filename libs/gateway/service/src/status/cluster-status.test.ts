@@ -1,4 +1,4 @@
-import { faultLineOf } from '@kvstore/contract';
+import { faultLineOf, memberFaults } from '@kvstore/contract';
 import type { NodeStatus } from '@kvstore/cluster-client';
 import { clusterStatus, type GatewayIdentity } from './cluster-status.ts';
 
@@ -209,5 +209,7 @@ test('a member that is slow to apply an entry is not shown as silent', () => {
   const nodes = [{ node: 'node-1', consensus: consensus({ slowEntry: 40 }), storage: undefined }];
   const [member] = clusterStatus(identity, nodes, READY).groups[0]!.members;
   expect(member).toMatchObject({ healthy: false, fault: 'slow' });
-  expect(faultLineOf(member!)).toBe('storage is slow: it is still applying one log entry');
+  expect(faultLineOf(memberFaults(member!))).toBe(
+    'storage is slow: it is still applying one log entry',
+  );
 });

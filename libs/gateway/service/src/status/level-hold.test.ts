@@ -17,22 +17,19 @@ function nodesAt(featureLevel: number, ...gateways: readonly GatewayClaim[]): No
 }
 
 test('a held level lists the features of each higher level', () => {
-  const { limit, waiting, warnings } = levelHold(LEVEL_FLOOR, nodesAt(LEVEL_FLOOR));
-  expect({ limit, warnings }).toEqual({ limit: LEVEL_FLOOR, warnings: [] });
+  const { limit, waiting } = levelHold(LEVEL_FLOOR, nodesAt(LEVEL_FLOOR));
+  expect(limit).toBe(LEVEL_FLOOR);
   expect(waiting).toHaveLength(FEATURE_LEVEL - LEVEL_FLOOR);
   expect(waiting.at(-1)).toMatch(new RegExp(`^\\w.* \\(level ${FEATURE_LEVEL}\\)$`));
 });
 
 test('nothing waits for a limit at the newest level', () => {
   const hold = levelHold(FEATURE_LEVEL, nodesAt(FEATURE_LEVEL));
-  expect(hold).toEqual({ limit: FEATURE_LEVEL, waiting: [], warnings: [] });
+  expect(hold).toEqual({ limit: FEATURE_LEVEL, waiting: [] });
 });
 
-test('a gateway without a limit shows that of another one, and warns that it lacks it', () => {
-  expect(levelHold(undefined, nodesAt(LEVEL_FLOOR, HELD))).toMatchObject({
-    limit: LEVEL_FLOOR,
-    warnings: [expect.stringContaining('this gateway has no feature_level_limit')],
-  });
+test('a gateway without a limit shows that of another one', () => {
+  expect(levelHold(undefined, nodesAt(LEVEL_FLOOR, HELD)).limit).toBe(LEVEL_FLOOR);
 });
 
 test('the former session of a gateway that has restarted without its limit is no hold', () => {
@@ -40,9 +37,6 @@ test('the former session of a gateway that has restarted without its limit is no
   expect(levelHold(undefined, nodesAt(LEVEL_FLOOR, HELD, restarted)).limit).toBeNull();
 });
 
-test('a limit that was set too late is a warning', () => {
-  expect(levelHold(LEVEL_FLOOR, nodesAt(FEATURE_LEVEL))).toMatchObject({
-    waiting: [],
-    warnings: [expect.stringContaining(`has level ${FEATURE_LEVEL} already`)],
-  });
+test('nothing waits for a limit that was set too late', () => {
+  expect(levelHold(LEVEL_FLOOR, nodesAt(FEATURE_LEVEL)).waiting).toEqual([]);
 });

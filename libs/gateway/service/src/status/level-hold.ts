@@ -7,7 +7,6 @@ export interface LevelHold {
   readonly limit: number | null;
   /** What the levels that are held back would add. */
   readonly waiting: readonly string[];
-  readonly warnings: readonly string[];
 }
 
 /** `ownLimit` is that of the gateway that answers. */
@@ -17,20 +16,10 @@ export function levelHold(ownLimit: number | undefined, nodes: readonly NodeStat
     isHeld === true ? supportedLevel : [],
   );
   if (ownLimit !== undefined) limits.push(ownLimit);
-  if (limits.length === 0) return { limit: null, waiting: [], warnings: [] };
+  if (limits.length === 0) return { limit: null, waiting: [] };
   const limit = Math.min(...limits);
   const waiting = Object.entries(LEVEL_FEATURES)
     .filter(([needed]) => Number(needed) > Math.max(limit, level))
     .map(([needed, feature]) => `${feature} (level ${needed})`);
-  const warnings: string[] = [];
-  if (level > limit) {
-    warnings.push(
-      `feature_level_limit is ${limit}, but the store has level ${level} already: a rollback to level ${limit} needs a copy or a backup from before the upgrade`,
-    );
-  } else if (ownLimit === undefined) {
-    warnings.push(
-      'this gateway has no feature_level_limit, so the level rises if the gateways that have one are down for a minute',
-    );
-  }
-  return { limit, waiting, warnings };
+  return { limit, waiting };
 }

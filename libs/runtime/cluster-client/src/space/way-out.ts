@@ -1,5 +1,5 @@
 /** The one message about a full store, for refusals, the status and the console. */
-import { describeShortage, type HistoryHold, type OwnWork, SpaceLevel } from '@kvstore/contract';
+import { type HistoryHold, type OwnWork, SpaceLevel } from '@kvstore/contract';
 import { lacksDescriptors, lacksDiskSpace, sizeText } from '@kvstore/std';
 import type { NodeStatus } from '../kv-cluster.ts';
 
@@ -96,20 +96,12 @@ function describeData(nodes: readonly NodeStatus[]): readonly string[] {
   ];
 }
 
-/** One warning for each work that waits, or was left out, for lack of disk space, or is always shown. */
-export function describeShortages(nodes: readonly NodeStatus[]): readonly string[] {
-  return ownWorkOf(nodes).flatMap(({ name, shortage, isAlwaysShown, remedy }) => {
-    if (shortage !== undefined) return `${describeShortage(name, shortage)}. ${remedy}`;
-    return isAlwaysShown === true ? `${name} is running. ${remedy}` : [];
-  });
-}
-
 function describeWork({ name, remedy }: OwnWork): string {
   return `Waiting for space: ${name}. ${remedy}`;
 }
 
 /** Several storages list the same work. */
-function ownWorkOf(nodes: readonly NodeStatus[]): readonly OwnWork[] {
+export function ownWorkOf(nodes: readonly NodeStatus[]): readonly OwnWork[] {
   const listed = nodes.flatMap(({ storage }) => storage?.work ?? []);
   return [...new Map(listed.map((work) => [work.name, work])).values()];
 }

@@ -130,6 +130,11 @@ export class Failover {
     };
   }
 
+  get isImpaired(): boolean {
+    const { isPeerOk, isWitnessOk, canWrite } = this.health;
+    return !(isPeerOk && isWitnessOk && canWrite);
+  }
+
   get health(): FailoverHealth {
     const { peer, witness } = this.#problems;
     const { isServing } = this.#protocol;
@@ -197,9 +202,7 @@ export class Failover {
     const { refusal, summary } = this;
     if (refusal !== undefined) this.client.endWatches(refusal);
     if (summary !== this.#lastLoggedSummary) {
-      const { isPeerOk, isWitnessOk, canWrite } = this.health;
-      const isHealthy = isPeerOk && isWitnessOk && canWrite;
-      log.event(isHealthy ? 'info' : 'warn', `failover: ${summary}`);
+      log.event(this.isImpaired ? 'warn' : 'info', `failover: ${summary}`);
       this.#lastLoggedSummary = summary;
     }
     this.#timer = timers.after(times.promiseMs / ROUNDS_PER_LEASE, () => {
