@@ -178,7 +178,13 @@ export class Model {
       ...member,
       isUp: !!this.#podOf(node),
     }));
-    return { kind: 'members', clusterId: this.clusterId, leader: this.leader, members };
+    return {
+      kind: 'members',
+      clusterId: this.clusterId,
+      leader: this.leader,
+      members,
+      problems: [],
+    };
   }
 
   upgradeObstacle(): string | undefined {

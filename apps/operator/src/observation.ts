@@ -2,6 +2,7 @@
  * The observed state on which the operator bases its decisions. Pods, volume claims and members are
  * read in this order, all under one version of the roster (the record of which node each pod runs).
  */
+import type { Problem } from '@kvstore/contract';
 import type { Roster } from './roster.ts';
 
 export interface Observation {
@@ -52,6 +53,7 @@ export interface Membership {
   readonly clusterId: string;
   readonly leader: string;
   readonly members: readonly MemberState[];
+  readonly problems: readonly Problem[];
 }
 
 export interface MemberState {

@@ -12,7 +12,7 @@ import {
   type ReplyOf,
   type RequestOf,
 } from '@kvstore/client';
-import { rollingUpgradeObstacle } from '@kvstore/contract';
+import { faultsOf, problemsIn, rollingUpgradeObstacle } from '@kvstore/contract';
 import { StartError } from '@kvstore/lifecycle';
 import { decodeLine, tokensIn, manualPage } from '@kvstore/std';
 import { readAuthorities, readIdentity } from '@kvstore/tls';
@@ -111,12 +111,13 @@ export class RemoteStore implements Store {
       await sleep(LAG_MS_MAX);
       progress = await this.#progress(index);
     }
-    const { clusterId, answering, caughtUp } = progress;
+    const { clusterId, answering, caughtUp, problems } = progress;
     if (!leader || !clusterId) throw new KvError('NO_LEADER', 'the leader does not answer');
     return {
       kind: 'members',
       clusterId,
       leader,
+      problems,
       members: members.map(({ node = '', role, healthy }) => ({
         node,
         isVoter: role === 'voter',
@@ -127,15 +128,18 @@ export class RemoteStore implements Store {
   }
 
   async #progress(index: number) {
-    const { cluster_id: clusterId, groups } = await this.#call('Status', {});
+    const status = await this.#call('Status', {});
+    const problems = problemsIn(status);
     // A member has a `raft_state` only if it has answered the status request.
-    const answering = (groups?.[0]?.members ?? []).filter((each) => each.raft_state);
+    const answering = (status.groups?.[0]?.members ?? []).filter((each) => each.raft_state);
     const caughtUp = answering.filter(
-      ({ healthy, match_index: match, storage }) =>
-        healthy && storage?.healthy && Math.min(match ?? 0, storage.applied_index ?? 0) >= index,
+      ({ node, match_index: match, storage }) =>
+        faultsOf(problems, node).length === 0 &&
+        Math.min(match ?? 0, storage?.applied_index ?? 0) >= index,
     );
     return {
-      clusterId,
+      clusterId: status.cluster_id,
+      problems,
       answering: answering.map(({ node }) => node),
       caughtUp: caughtUp.map(({ node }) => node),
     };

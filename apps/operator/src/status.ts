@@ -1,5 +1,6 @@
 /** The status of a KVStoreCluster. It is only a report: no decision reads it. */
 import type { Condition } from 'kubernetes-types/meta/v1.js';
+import { type Problem, problemLine } from '@kvstore/contract';
 import { assertNever } from '@kvstore/std';
 import type { Step } from './next-step.ts';
 import type { Spec } from './observation.ts';
@@ -72,8 +73,18 @@ export function statusOf(
             membershipFailure?.reason ?? reason,
             membershipFailure?.message ?? message,
           ),
+      condition('Problems', ...describeProblems(membership?.problems)),
     ],
   };
+}
+
+function describeProblems(
+  problems: readonly Problem[] | undefined,
+): readonly [status: string, reason: string, message: string] {
+  if (problems === undefined) return ['Unknown', 'NoStatus', 'The status could not be read.'];
+  if (problems.length === 0) return ['False', 'None', 'The store reports no problem.'];
+  const reason = problems.some(({ level }) => level === 'critical') ? 'Critical' : 'Warning';
+  return ['True', reason, problems.map(problemLine).join('\n')];
 }
 
 export function describeStep(step: Step): string {

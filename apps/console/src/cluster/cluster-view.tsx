@@ -3,7 +3,7 @@
  * gateway's requests, capacity and quotas.
  */
 import type { ReplyOf } from '@kvstore/client';
-import { ErrorNotice, Message, Table } from '../parts/controls.tsx';
+import { ErrorNotice, Table } from '../parts/controls.tsx';
 import { byNode, formatBytes, formatCount, formatMicros, formatPercent } from '../parts/format.ts';
 import { useLoaded } from '../parts/hooks.ts';
 import { fieldsOf, viewLink } from '../parts/links.ts';
@@ -13,8 +13,7 @@ import { LAST_HOUR, rangeOf, type Span, spanOf, type TimeRange } from '../plots/
 import type { Session } from '../session.ts';
 import { ActiveNamespaces } from './active-namespaces.tsx';
 import { FolderQuotas } from './folder-quotas.tsx';
-import { Health } from './health.tsx';
-import { faultOf, alertsOf } from './needs.ts';
+import { faultsOf, Health, Problems } from './health.tsx';
 
 type Status = ReplyOf<'Status'>;
 type Metrics = ReplyOf<'Metrics'>;
@@ -64,13 +63,7 @@ export function ClusterView({ session: { kv }, query }: { session: Session; quer
     <>
       <ErrorNotice of={error} />
       <div class={error === undefined ? undefined : 'stale'}>
-        <div role="status">
-          {alertsOf(status).map(({ level, text }) => (
-            <p class={`notice ${level}`}>
-              <Message text={text} />
-            </p>
-          ))}
-        </div>
+        <Problems status={status} />
         <Summary status={status} metrics={metrics} encryption={encryptionStatus?.encryption} />
         <Nodes status={status} metrics={metrics} />
         <History metrics={metrics} range={fieldsOf(query, LAST_HOUR)} />
@@ -94,9 +87,10 @@ function Summary({
   encryption: Encryption;
 }) {
   const { leader, term, members = [] } = status.groups?.[0] ?? {};
+  const healthy = members.filter(({ node }) => faultsOf(node, status)?.length === 0);
   const facts = {
     Leader: leader ?? 'none',
-    Healthy: `${members.filter((each) => faultOf(each) === undefined).length} of ${members.length}`,
+    Healthy: status.problems && `${healthy.length} of ${members.length}`,
     Term: formatCount(term),
     Revision: formatCount(status.revision),
     Keys: formatCount(Math.max(0, ...members.map(({ storage }) => storage?.keys ?? 0))),
@@ -145,7 +139,7 @@ function Nodes({ status, metrics }: { status: Status; metrics: Metrics }) {
       columns={[
         ['Node', ({ member }) => member.node],
         ['Role', ({ member }) => (member.role === 'learner' ? member.role : member.raft_state)],
-        ['State', ({ member }) => <Health of={member} />],
+        ['State', ({ member }) => <Health node={member.node} status={status} />],
         ['#Log lag', (row) => formatCount(row.log_lag)],
         ['#Apply lag', (row) => formatCount(row.apply_lag)],
         ['#Fsync p99', (row) => formatMicros(row.fsync_p99_us)],

@@ -1,9 +1,34 @@
-/** A badge for the health of a member's consensus and storage services, shared by all views. */
-import { Badge } from '../parts/controls.tsx';
-import { faultOf, type Member } from './needs.ts';
+/** Shows the problems that the gateway has listed in the status. */
+import type { ReplyOf } from '@kvstore/client';
+import { Badge, Message } from '../parts/controls.tsx';
 
-export function Health({ of: member }: { of: Member | undefined }) {
-  if (member === undefined) return <Badge level="faint">unknown</Badge>;
-  const fault = faultOf(member);
-  return <Badge level={fault ? 'critical' : 'ok'}>{fault ?? 'healthy'}</Badge>;
+type Status = ReplyOf<'Status'>;
+
+export function Problems({ status: { problems = [] } }: { status: Status }) {
+  return (
+    <div role="status">
+      {problems.map(({ level, member, text, remedy }) => (
+        <p class={`notice ${level}`}>
+          <Message text={`${member ? `${member}: ` : ''}${text}. ${remedy}`} />
+        </p>
+      ))}
+    </div>
+  );
+}
+
+/** A badge for the health of a member's consensus and storage. */
+export function Health({ node, status }: { node: string | undefined; status: Status | undefined }) {
+  const faults = faultsOf(node, status);
+  if (faults === undefined) return <Badge level="faint">unknown</Badge>;
+  if (faults.length === 0) return <Badge level="ok">healthy</Badge>;
+  return <Badge level="critical">{faults.map(({ text }) => text).join('; ')}</Badge>;
+}
+
+/** Undefined if the status does not cover this member, or has no list of problems. */
+export function faultsOf(
+  node: string | undefined,
+  { groups, problems }: Status = {},
+): Status['problems'] {
+  if (groups?.[0]?.members?.some((each) => each.node === node) !== true) return undefined;
+  return problems?.filter(({ member, services = [] }) => member === node && services.length > 0);
 }

@@ -1,4 +1,5 @@
 /** Tests the steps of the member commands against a scripted cluster. */
+import { problem } from '@kvstore/contract';
 import type { AdminClient, Member, Members } from './admin-client.ts';
 import { RefusedRequestError } from './admin-client.ts';
 import {
@@ -164,13 +165,16 @@ test('members are printed as a table, sorted by number', () => {
     { ...voter('node-4'), priority: 6, held_back: 'silent' } as const,
   ];
   const list = { term: 1, configuration_index: 0, leader: 'node-10', members };
-  expect(membersTable(list, { 'node-2': ['storage does not answer'], 'node-10': [] })).toBe(
+  const details = { member: 'node-2', services: ['storage'], remedy: 'Start it.' } as const;
+  const silent = problem('member-silent', 'storage does not answer', details);
+  expect(membersTable(list, [silent])).toBe(
     [
       'NODE     ROLE               LEADS                PRIORITY  LOG  HEALTHY',
       'node-2   learner (joining)  -                    0         9    no: storage does not answer',
       'node-3   voter              in 10 s              5         9    yes',
       'node-4   voter              no: does not answer  6         9    yes',
       'node-10  voter              leader               0         9    yes',
+      'warning: node-2: storage does not answer. Start it.',
       '',
     ].join('\n'),
   );

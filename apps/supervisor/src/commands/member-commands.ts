@@ -17,7 +17,15 @@
  * list the members.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { describeMemberFaults, type HeldBack, STORAGES_BEHIND } from '@kvstore/contract';
+import {
+  faultLineOf,
+  faultsOf,
+  type HeldBack,
+  type Problem,
+  problemLine,
+  problemsIn,
+  STORAGES_BEHIND,
+} from '@kvstore/contract';
 import { textTable } from '@kvstore/std';
 import {
   type AdminClient,
@@ -164,21 +172,12 @@ const HELD_BACK_PHRASES: Readonly<Record<HeldBack, string>> = {
 };
 
 export async function listMembers(admin: AdminClient): Promise<string> {
-  const [members, { groups }] = await Promise.all([
-    admin.members('MemberList', {}),
-    admin.status(),
-  ]);
-  const faults = groups
-    .flatMap((group) => group.members)
-    .map((each) => [each.node, describeMemberFaults(each)]);
-  return membersTable(members, Object.fromEntries(faults));
+  const [members, status] = await Promise.all([admin.members('MemberList', {}), admin.status()]);
+  return membersTable(members, problemsIn(status));
 }
 
-/** `faults` is keyed by node name. */
-export function membersTable(
-  { leader, members }: Members,
-  faults: Readonly<Record<string, readonly string[]>>,
-): string {
+/** Lists the problems below the table. */
+export function membersTable({ leader, members }: Members, problems: readonly Problem[]): string {
   const rows = members
     .toSorted((a, b) => a.node.localeCompare(b.node, 'en', { numeric: true }))
     .map((each) => [
@@ -187,9 +186,10 @@ export function membersTable(
       each.node === leader ? 'leader' : leadsWhen(each),
       String(each.priority),
       String(each.match_index),
-      healthOf(each, faults[each.node] ?? []),
+      healthOf(each, problems),
     ]);
-  return textTable([['NODE', 'ROLE', 'LEADS', 'PRIORITY', 'LOG', 'HEALTHY'], ...rows]);
+  const table = textTable([['NODE', 'ROLE', 'LEADS', 'PRIORITY', 'LOG', 'HEALTHY'], ...rows]);
+  return table + problems.map((each) => `${each.level}: ${problemLine(each)}\n`).join('');
 }
 
 function leadsWhen({ leads_in_seconds: seconds, held_back: heldBack }: Member): string {
@@ -197,8 +197,9 @@ function leadsWhen({ leads_in_seconds: seconds, held_back: heldBack }: Member): 
   return typeof heldBack === 'string' ? `no: ${HELD_BACK_PHRASES[heldBack]}` : '-';
 }
 
-function healthOf({ healthy }: Member, faults: readonly string[]): string {
-  if (faults.length > 0) return `no: ${faults.join(', ')}`;
+function healthOf({ node, healthy }: Member, problems: readonly Problem[]): string {
+  const fault = faultLineOf(faultsOf(problems, node));
+  if (fault !== undefined) return `no: ${fault}`;
   return healthy ? 'yes' : 'no';
 }
 

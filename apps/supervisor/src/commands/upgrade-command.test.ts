@@ -18,6 +18,8 @@ interface Faults {
   readonly last?: readonly string[];
   /** A node that may not be stopped. */
   readonly needed?: string;
+  /** A node that does not store new entries. */
+  readonly stalled?: string;
   readonly voters?: number;
   readonly level?: number;
   readonly limitInForce?: number;
@@ -28,7 +30,14 @@ function clusterOf(older: readonly ProcessEntry[], faults: Faults = {}) {
   const down = new Set(faults.down);
   const [steps, told]: [string[], string[]] = [[], []];
   let leader = 'node-1';
-  const members = NODES.map((node, i) => ({ node, role: i < voters ? 'voter' : 'learner' }));
+  const members = NODES.map((node, i) => ({
+    node,
+    role: i < voters ? 'voter' : 'learner',
+    raft_state: 'follower',
+    healthy: true,
+    match_index: node === faults.stalled ? 7 : 8,
+    storage: { healthy: true, applied_index: 8 },
+  }));
   const run = (levelLimit?: string) =>
     upgradeCluster({
       levelLimit,
@@ -39,7 +48,7 @@ function clusterOf(older: readonly ProcessEntry[], faults: Faults = {}) {
         names.flatMap((name) => (down.has(name) ? `${name} does not run` : [])),
       status: async () =>
         ({
-          groups: [{ leader, members }],
+          groups: [{ leader, members, commit_index: 7 }],
           feature_level: level,
           upgrade_pending: [],
           feature_level_limit: faults.limitInForce,
@@ -64,6 +73,12 @@ test('followers come first, the leader hands over, and gateways come last', asyn
   const { steps, run } = clusterOf(SERVICES);
   await run();
   expect(steps).toEqual([...stepsOf(2), ...stepsOf(3), 'lead node-2', ...stepsOf(1), 'gateway-1']);
+});
+
+test('the upgrade stops before a node that has not stored the entry of the check', async () => {
+  const { steps, run } = clusterOf(SERVICES, { stalled: 'node-3' });
+  await expect(run()).rejects.toThrow('stops before node-3: node-3: lags, at entry 7 of 8.');
+  expect(steps).toEqual(stepsOf(2));
 });
 
 test('a level limit that only the command has is refused before any process is replaced', async () => {

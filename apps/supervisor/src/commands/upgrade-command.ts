@@ -13,9 +13,9 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import {
   type ClusterStatus,
-  findOwnFaultWarning,
   rollingUpgradeObstacle,
   type StopVerdict,
+  whyUnfit,
 } from '@kvstore/contract';
 import { App, type ProcessEntry } from '../files/cluster-file.ts';
 import { CommandError } from '../command-error.ts';
@@ -162,9 +162,12 @@ async function reasonNotToStop(
   commands: UpgradeCommands,
   node: string,
 ): Promise<string | undefined> {
+  const commitIndex = (await commands.status()).groups[0]?.commit_index ?? 0;
   const verdict = await commands.canStop(node);
   if (!verdict.can_stop) return verdict.reasons.join(' ');
-  return findOwnFaultWarning(verdict, node);
+  // The check has appended an entry, which a node with a stalled disk cannot have stored.
+  const fault = whyUnfit(node, await commands.status(), commitIndex + 1);
+  return fault && `${node}: ${fault}.`;
 }
 
 /** The processes that have a readiness check. */

@@ -12,6 +12,8 @@ const healthy = {
   storage: { applied_index: 7, healthy: true },
 };
 
+const SILENT = 'does not answer. Start it, or check its network and its log.';
+
 let server: Server;
 let state: ClusterState;
 let member: object;
@@ -62,8 +64,8 @@ const wait = (names: readonly string[], timeoutMs = 0): Promise<WaitOutcome> =>
 test('a node is ready when both of its processes are', async () => {
   expect(await wait(['node-1', 'nats-1', 'backup-1'])).toEqual({ kind: 'ready' });
   for (const [part, missing] of [
-    [{ raft_state: null }, ['consensus-1: consensus does not answer']],
-    [{ storage: null }, ['storage-1: storage does not answer']],
+    [{ raft_state: null }, [`consensus-1: consensus ${SILENT}`]],
+    [{ storage: null }, [`storage-1: storage ${SILENT}`]],
     [{ storage: { applied_index: 4, healthy: true } }, ['storage-1: has applied entry 4 of 7']],
     [
       { node: 'node-2' },
@@ -78,6 +80,13 @@ test('a node is ready when both of its processes are', async () => {
   }
   expect(await wait(['consensus-1'])).toMatchObject({ kind: 'late' });
   expect(await wait([])).toEqual({ kind: 'late', missing: ['gateway-1: no'] });
+});
+
+test('the faults of a member come from the list of problems, if the gateway sends one', async () => {
+  const problems = [{ member: 'node-1', services: ['storage'], text: 'is odd', remedy: 'Look.' }];
+  const groups = [{ commit_index: 7, members: [healthy] }];
+  body = () => JSON.stringify({ cluster_id: 'a', groups, problems });
+  expect(await wait(['node-1'])).toEqual({ kind: 'late', missing: ['storage-1: is odd. Look.'] });
 });
 
 test('a storage need not catch up with writes made during the wait', async () => {

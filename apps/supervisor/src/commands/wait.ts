@@ -19,7 +19,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { KvError } from '@kvstore/client';
-import { type ClusterStatus, describeMemberFaults } from '@kvstore/contract';
+import { type ClusterStatus, faultsOf, type Problem, problemsIn } from '@kvstore/contract';
 import { CREDENTIALS_HINT } from './admin-client.ts';
 import { App, type ClusterState, type ProcessEntry } from '../files/cluster-file.ts';
 import { CommandError } from '../command-error.ts';
@@ -49,7 +49,11 @@ const STATUS_TIMEOUTS = { gatewayMs: 1_000, answerMs: REQUEST_TIMEOUT_MS };
 type GroupStatus = ClusterStatus['groups'][number];
 
 type StatusResult =
-  | { readonly kind: 'answered'; readonly group: GroupStatus }
+  | {
+      readonly kind: 'answered';
+      readonly group: GroupStatus;
+      readonly problems: readonly Problem[];
+    }
   | { readonly kind: 'refused' | 'unanswered'; readonly why: string };
 
 /** `readState` returns the running cluster, if any. Rejects with `CommandError` for an unknown name. */
@@ -178,7 +182,7 @@ async function fetchGroupStatus({ gateways }: ClusterState): Promise<StatusResul
     try {
       const reply = await callGateway(gateway, 'Status', {}, STATUS_TIMEOUTS);
       const group = reply?.groups?.[0] as GroupStatus | undefined;
-      if (group !== undefined) return { kind: 'answered', group };
+      if (reply && group) return { kind: 'answered', group, problems: problemsIn(reply) };
     } catch (error) {
       if (!(error instanceof KvError)) throw error;
       const { status } = error.details;
@@ -202,15 +206,14 @@ function memberFault(
   targetIndexes: Map<string, number>,
 ): string | undefined {
   if (status.kind !== 'answered') return status.why;
-  const { group } = status;
+  const { group, problems } = status;
   const member = group.members.find((each) => each.node === node);
   if (member === undefined) return `${node} has not been added yet, or was removed`;
-  // Each fault begins with the name of its service, `consensus` or `storage`. An `App.node` process
-  // runs both services, so every fault applies to it.
-  const fault = describeMemberFaults(member).find(
-    (each) => app === App.node || each.startsWith(app),
+  // An `App.node` process runs both services, so every fault applies to it.
+  const fault = faultsOf(problems, member.node).find(
+    ({ services }) => app === App.node || services.some((service) => service === app),
   );
-  if (fault !== undefined) return fault;
+  if (fault !== undefined) return `${fault.text}. ${fault.remedy}`;
   if (group.commit_index === null) return 'there is no leader';
   if (app === App.consensus) return undefined;
   const targetIndex = targetIndexes.get(name) ?? group.commit_index;

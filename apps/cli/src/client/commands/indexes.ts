@@ -1,5 +1,6 @@
 /** Commands for secondary indexes. */
 import { indexRange, type IndexOptions, type ReplyOf } from '@kvstore/client';
+import { problemLine, problemsIn } from '@kvstore/contract';
 import { type Arguments, type Options, UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';
@@ -186,11 +187,11 @@ async function addAndAwaitBuild(
   // A caller who may not read the status just waits.
   const polls = setInterval(() => void noticePause().catch(() => undefined), PAUSE_POLL_MS);
   const noticePause = async (): Promise<void> => {
-    const { warnings = [] } = await kv.call('Status', {});
-    const pause = warnings.find((text) => text.includes(`the build of the index ${name} `));
+    const problems = problemsIn(await kv.call('Status', {}));
+    const pause = problems.find(({ code }) => code === 'writes-refused' || code === 'disk-low');
     if (pause === undefined) return;
     clearInterval(polls);
-    notice(`warning: ${pause}`);
+    notice(`warning: ${problemLine(pause)}`);
   };
   try {
     await kv.addIndex(name, {

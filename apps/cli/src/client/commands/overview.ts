@@ -3,9 +3,9 @@
  * json` prints the full reply.
  */
 import type { ReplyOf } from '@kvstore/client';
-import { faultLineOf } from '@kvstore/contract';
+import { faultLineOf, faultsOf, type Problem, problemLine, problemsIn } from '@kvstore/contract';
 import { sizeText } from '@kvstore/std';
-import { notice } from '../../terminal.ts';
+import { escapeControls, notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
 import { activeRow } from './active.ts';
@@ -26,7 +26,9 @@ const status: ClientCommand = {
   details: JSON_HINT,
   async run({ kv, output }) {
     const reply = await kv.call('Status', {});
-    await output.printDocument(output.isJson ? { ...reply } : statusRow(reply));
+    if (output.isJson) return output.printJson(reply);
+    await output.printDocument(statusRow(reply));
+    await output.write(problemsText(problemsIn(reply)));
   },
 };
 
@@ -59,6 +61,12 @@ const memberList: ClientCommand = {
 
 export const overviewCommands: readonly ClientCommand[] = [status, metrics, memberList, canStop];
 
+/** Not a table, whose cells are cut off on a terminal. */
+function problemsText(problems: readonly Problem[]): string {
+  const lines = problems.map((each) => `${each.level} [${each.code}] ${problemLine(each)}`);
+  return lines.length === 0 ? '' : `\nproblems\n${lines.map(escapeControls).join('\n')}\n`;
+}
+
 /**
  * Adds the faults from the cluster status to the member list. The list comes from the leader, which
  * knows only the health of the consensus services; the status also covers the storage services.
@@ -67,10 +75,8 @@ export function memberRows(
   members: readonly Pick<Member, 'node' | 'healthy'>[],
   reply: Status,
 ): readonly Row[] {
-  const reports = reply.groups?.[0]?.members ?? [];
   return members.map((member) => {
-    const report = reports.find(({ node }) => node === member.node);
-    const fault = healthOf(report ?? {});
+    const fault = healthOf(member, reply);
     return fault === 'ok' ? member : { ...member, healthy: false, fault };
   });
 }
@@ -78,7 +84,7 @@ export function memberRows(
 export function statusRow(reply: Status): Row {
   const { leader, term, commit_index, members = [] } = reply.groups?.[0] ?? {};
   const { cluster, cluster_id, version, feature_level, revision, history } = reply;
-  const healthy = members.filter((each) => healthOf(each) === 'ok');
+  const healthy = members.filter((each) => healthOf(each, reply) === 'ok');
   return {
     cluster,
     cluster_id,
@@ -93,7 +99,6 @@ export function statusRow(reply: Status): Row {
       open_gateways: `${reply.open_gateways.join(', ')} (configured without credentials)`,
     }),
     ...(reply.plain_traffic?.length && { not_encrypted: reply.plain_traffic.join('; ') }),
-    ...(reply.warnings?.length && { warnings: reply.warnings.join('; ') }),
     ...(reply.mirror && { mirror: mirrorLine(reply.mirror) }),
     ...(reply.failover && { failover: reply.failover }),
     leader: leader || 'none, so nothing is written',
@@ -112,7 +117,7 @@ export function statusRow(reply: Status): Row {
       keys: each.storage?.keys,
       data: formatSize(each.storage?.bytes),
       machine: machineOf(each),
-      health: healthOf(each),
+      health: healthOf(each, reply),
     })),
     capacity: byNode(reply.capacity).map((each) => {
       const { node, resource, level, used, limit, used_percent, warning_in_days } = each;
@@ -180,8 +185,10 @@ function describeBackupNodes({
   return `none until a node takes over (if none does within a minute, read their logs)${waiting}`;
 }
 
-function healthOf(member: Member): string {
-  return faultLineOf(member) ?? 'ok';
+function healthOf({ node }: Member, reply: Status): string {
+  // A member that has just been added may be missing from the status.
+  if (!reply.groups?.[0]?.members?.some((each) => each.node === node)) return 'unknown';
+  return faultLineOf(faultsOf(problemsIn(reply), node)) ?? 'ok';
 }
 
 /**
