@@ -15,20 +15,26 @@ export function mergeFaults(rows: readonly (readonly string[])[], column: number
 export function faultsPage(generated: string, table: Table): string {
   const rows = faults
     .flatMap(({ symptom }) => symptom ?? [])
-    .map(({ title, log, line, metric }) => [title, log.title, `\`${line}\``, metric.title]);
+    .map(({ title, log, line, metric, problem }) => [
+      title,
+      log.title,
+      `\`${line}\``,
+      metric.title,
+      problem === undefined ? '' : `\`${problem}\``,
+    ]);
   const fields = Object.entries(logFields).map(([name, meaning]) => [`\`${name}\``, meaning]);
   return `# Faults and their symptoms
 
 ${generated}
 
-For each fault, the first line that reports it, the log that has the line, and a metric. A test injects all of them into a real
-cluster and waits for both. Words in capitals are placeholders. What a fault costs clients is in
+For each fault, the first line that reports it, the log that has the line, a metric, and the [problem](health.md#problems) that the status lists while it lasts. A test injects all of them into a real
+cluster and waits for each. Words in capitals are placeholders. What a fault costs clients is in
 [chaos](../internals/chaos.md); which metrics to monitor, in [the runbook](runbook.md).
 
 \`npm run cluster\` reports on its terminal when a process exits, and keeps the log of each process in
 \`data/logs\`. The field \`remedy\` of a line says what to do; a line of the level \`info\` needs nothing to be done.
 
-${table(['fault', 'log', 'line', 'metric'], mergeFaults(rows, 0))}
+${table(['fault', 'log', 'line', 'metric', 'problem'], mergeFaults(rows, 0))}
 
 ## Fields of a log line
 

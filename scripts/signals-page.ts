@@ -19,6 +19,7 @@ Something that the store depends on can hang, be missing, or be replaced by anot
 These tables say which signals report each fault, and how soon. The signals turn green again after the repair.
 \`npm run verify -- signals\` tests every fault with the installed package.
 
+- \`kvstore status\` and the console show each [problem](health.md#problems) with its remedy.
 - Most faults leave the status code of [the probes](health.md#probes) as it is.
 - For an alert, the time is that until its condition holds. Prometheus adds its scrape interval and the \`for\` of the rule.
 - [Faults and their symptoms](faults.md) covers crashes, full disks and damaged data.

@@ -8,6 +8,7 @@
  *
  * The lines of test/signals name faults, too.
  */
+import type { ProblemCode } from '@kvstore/contract';
 import type { Layout } from '../../apps/supervisor/src/cli/arguments.ts';
 import type { Cluster } from '../support/cluster.ts';
 import type { Need, FaultSite } from './site.ts';
@@ -52,6 +53,8 @@ export interface Symptom {
   /** The first line that reports the fault. A word in capitals is a placeholder, and … stands for more text. */
   readonly line: string;
   readonly metric: Metric;
+  /** What the status lists until the repair. Absent if the fault passes by itself, or is harmless. */
+  readonly problem?: ProblemCode;
   /** The symptom follows the repair of a fault that has lasted this long. */
   readonly repairAfterMs?: number;
   /** How many victims are hit, one after the other. Default: one. */

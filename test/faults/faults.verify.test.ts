@@ -1,13 +1,17 @@
 /**
- * Injects every fault of docs/reference/faults.md into a real cluster, and checks the log line and
- * the metric that the page names.
+ * Injects every fault of docs/reference/faults.md into a real cluster, and checks the log line,
+ * the metric and the problem that the page names.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ProblemCode } from '@kvstore/contract';
 import { eventually, needsLinux } from '@kvstore/testing';
 import { faults } from './catalogue.ts';
-import { type Fault, targetOf, withFault } from './fault.ts';
+import { type Fault, type Target, targetOf, withFault } from './fault.ts';
 import { groupedBySetup, SharedSite } from './shared-site.ts';
 import type { Setup } from './site.ts';
+import type { Reading } from '../signals/line.ts';
+import { gatewayOf, problem as problemSignal } from '../signals/signals.ts';
+import { kvstore } from '../support/command-line.ts';
 import { type Cluster, killLeftoverClusters } from '../support/cluster.ts';
 
 /**
@@ -110,7 +114,24 @@ async function untilTold(
   if (logs !== 'terminal' && first?.level !== 'info') expect(first?.remedy).toBeTruthy();
 }
 
-test.each(rows)('$title', async ({ fault, log, line, metric, repairAfterMs, turns = 1 }) => {
+async function untilProblem(
+  code: ProblemCode,
+  state: 'shown' | 'gone',
+  target: Target,
+): Promise<void> {
+  const signal = problemSignal(code, '', (_, ...words) => kvstore(gatewayOf(target), ...words));
+  let reading: Partial<Reading> = {};
+  await eventually(
+    () => `${signal.title} is ${state}: ${reading.seen}`,
+    async () => {
+      reading = await signal.read(target).catch((error: unknown) => ({ seen: String(error) }));
+      return reading.isRed === (state === 'shown');
+    },
+  );
+}
+
+test.each(rows)('$title', async (row) => {
+  const { fault, log, line, metric, problem, repairAfterMs, turns = 1 } = row;
   needsLinux();
   const site = await shared.with(setupOf(fault));
   await untilWhole(site.cluster);
@@ -121,6 +142,7 @@ test.each(rows)('$title', async ({ fault, log, line, metric, repairAfterMs, turn
   const untilSeen = async (): Promise<void> => {
     await untilTold(line, logs, written);
     await eventually(`the metric shows it: ${metric.title}`, isMeasured);
+    if (problem !== undefined) await untilProblem(problem, 'shown', target);
   };
   try {
     for (let turn = 1; turn < turns; turn++) {
@@ -132,6 +154,7 @@ test.each(rows)('$title', async ({ fault, log, line, metric, repairAfterMs, turn
       await withFault(fault.inject, target, () => sleep(repairAfterMs));
       await untilSeen();
     }
+    if (problem !== undefined) await untilProblem(problem, 'gone', target);
   } finally {
     if (fault.spoilsCluster === true) await shared.stop();
   }

@@ -2,6 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
+import { problemLine, problemsIn } from '@kvstore/contract';
 import { amount, eventually, longTest, some } from '@kvstore/testing';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
 import { Cluster, killLeftoverClusters } from '../support/cluster.ts';
@@ -56,6 +57,18 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     try {
       await page.shows(new RegExp(`${node} voter \\S+ storage does not answer`));
       await page.look('members-storage-down');
+      await page.open(gateway, '#cluster');
+      await eventually('the overview prints exactly the problems of the status', async () => {
+        const lines = problemsIn(await kv.call('Status', {}, { timeout: '2s' })).map(problemLine);
+        const notices = await browser.evaluate(
+          `[...document.querySelectorAll('[role=status] > .notice')].map((it) => it.textContent).join('\\n')`,
+        );
+        // The console shows commands as code, without their backticks.
+        return lines.length > 0 && notices === lines.join('\n').replaceAll('`', '');
+      });
+      await page.shows(`${node}: storage does not answer. Start it`);
+      await page.look('cluster-storage-down');
+      await page.click('Members');
     } finally {
       await cluster.startAgain(storage);
     }

@@ -2,7 +2,8 @@
 import { get as httpGet, type IncomingMessage } from 'node:http';
 import { get as httpsGet } from 'node:https';
 import { json } from 'node:stream/consumers';
-import { alertsOf } from '../../apps/console/src/cluster/needs.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { type Problem, type ProblemCode, problemLine } from '@kvstore/contract';
 import { conditionHolds } from '../alerts/evaluation.ts';
 import { Recorder } from '../alerts/recording.ts';
 import type { Observers, Target } from '../faults/fault.ts';
@@ -49,17 +50,45 @@ async function checksAt(gateway: string): Promise<Readonly<Record<string, string
   return (page.checks ?? page) as Record<string, string>;
 }
 
-/** Red if the console derives a notice with this text from the status. No browser renders it. */
+/**
+ * Red if the status lists a problem with this code and text, and `kvstore status` prints it with
+ * the same remedy. Green if neither has it. The console's own suite shows that it prints the list.
+ */
+export function problem(code: ProblemCode, text = '', run = kvstore): Signal {
+  const isExpected = (line: string): boolean => patternOf(`[${code}] …${text}`).test(line);
+  return {
+    title: `the problem \`${code}\`${text && `: \`${text}\``}`,
+    async read(target) {
+      const [lines, command] = await Promise.all([listedProblems(target), run(target, 'status')]);
+      const seen = `${command.output}\nthe list:\n${lines.join('\n')}`;
+      const listed = lines.filter(isExpected).map(withoutFigures);
+      const printed = command.output.split('\n').filter(isExpected).map(withoutFigures);
+      if (command.code !== 0 || !isDeepStrictEqual(listed, printed)) throw new Error(seen);
+      return { isRed: listed.length > 0, seen };
+    },
+  };
+}
+
+/** Like `problem`, for a fault with which the command cannot connect. */
 export function consoleNotice(text: string): Signal {
   return {
     title: 'a notice in the console',
     async read(target) {
-      const seen = JSON.stringify(
-        alertsOf(await getJson(`${gatewayOf(target)}/api/v1/admin/status`)),
-      );
+      const seen = (await listedProblems(target)).join('\n');
       return { isRed: patternOf(text).test(seen), seen };
     },
   };
+}
+
+async function listedProblems(target: Target): Promise<readonly string[]> {
+  const url = `${gatewayOf(target)}/api/v1/admin/status`;
+  const { problems } = await getJson<{ problems: readonly Problem[] }>(url);
+  return problems.map((each) => `${each.level} [${each.code}] ${problemLine(each)}`);
+}
+
+/** Sizes and times change between two requests. The number in a name such as `node-2` stays. */
+function withoutFigures(line: string): string {
+  return line.replaceAll(/(?<![a-z]-)\b\d[\d.]*/g, 'N');
 }
 
 /** The gateway's certificate is not verified, because it may be the fault. */
@@ -102,7 +131,10 @@ export function alert(name: string): Signal {
 }
 
 /** Runs the installed command against the cluster. */
-export function kvstore(target: Target, ...words: readonly string[]) {
+export function kvstore(
+  target: Target,
+  ...words: readonly string[]
+): Promise<{ readonly code: unknown; readonly output: string }> {
   const variables = { KVSTORE_ENDPOINTS: gatewayOf(target), ...target.site.clientVariables };
   return runInstalled(words, variables);
 }

@@ -19,6 +19,7 @@ export const clocks: readonly Fault[] = [
     inject: skewClock(3 * HOUR_MS),
     symptom: {
       title: 'the clock of one member is off',
+      problem: 'wrong-clock',
       log: LOG_OF_LEADER,
       line: 'the clock of NODE is N h ahead of the others',
       metric: compared(

@@ -51,6 +51,7 @@ export const data: readonly Fault[] = [
     },
     symptom: {
       title: 'the data directory of a member is lost',
+      problem: 'directory-new',
       log: ITS_CONSENSUS,
       line: 'the data directory of NODE is new, but NODE knows a cluster in which another disk had this name, or it was removed: this member does not take part',
       metric: memberIsSilent('consensus'),
@@ -121,6 +122,7 @@ export const data: readonly Fault[] = [
     inject: (target) => restartWithFile(target, dataOf(target, 'consensus/identity.json'), '{'),
     symptom: {
       title: '`identity.json` of a member cannot be read',
+      problem: 'member-silent',
       log: TERMINAL,
       line: 'PROCESS cannot start; restarting it: kvstore: PATH cannot be read (DATA_DIR_DAMAGED). …',
       metric: memberIsSilent('consensus'),

@@ -33,6 +33,7 @@ export const hangs: readonly Fault[] = [
     inject: freeze,
     symptom: {
       title: 'every nats-server hangs',
+      problem: 'gateway-unready',
       log: { title: 'every process', writers: atEveryConsensus },
       line: 'NATS: disconnected from ADDRESS',
       metric: equals('kvstore_bus_connected', 0, () => ['consensus-1'], 'lane="control"'),
@@ -53,6 +54,7 @@ export const hangs: readonly Fault[] = [
     inject: freeze,
     symptom: {
       title: 'the consensus of the leader hangs',
+      problem: 'member-silent',
       log: { title: 'consensus of the others', writers: atFollowers },
       line: 'NODE leads after NODE',
       metric: followerLeads(),
@@ -69,6 +71,7 @@ export const hangs: readonly Fault[] = [
     inject: freeze,
     symptom: {
       title: 'the consensus of a follower hangs, has ended for good, or cannot be reached',
+      problem: 'member-silent',
       log: LOG_OF_LEADER,
       line: 'no answer from the consensus of NODE for N s',
       metric: memberIsSilent('consensus'),
@@ -83,6 +86,7 @@ export const hangs: readonly Fault[] = [
     inject: freeze,
     symptom: {
       title: 'a storage hangs, has ended for good, or cannot be reached',
+      problem: 'member-silent',
       log: LOG_OF_LEADER,
       line: 'no answer from the storage of NODE for N s',
       metric: memberIsSilent('storage'),
@@ -97,6 +101,7 @@ export const hangs: readonly Fault[] = [
     inject: freeze,
     symptom: {
       title: 'both processes of a follower hang, or its machine is cut off',
+      problem: 'member-silent',
       log: LOG_OF_LEADER,
       line: 'no answer from the consensus of NODE for N s',
       metric: memberIsSilent('storage'),

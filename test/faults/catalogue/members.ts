@@ -35,6 +35,7 @@ export const members: readonly Fault[] = [
     inject: keepDown,
     symptom: {
       title: 'two of three members have ended',
+      problem: 'member-silent',
       log: { title: 'consensus that is left', writers: atLeader },
       line: 'the majority is lost: no answer from NODES',
       metric: equals('kvstore_raft_majority_lost', 1, atLeader),

@@ -93,6 +93,7 @@ export const resources: readonly Fault[] = [
     },
     symptom: {
       title: 'the disk of a follower is full',
+      problem: 'disk-full',
       log: { title: 'its consensus and storage', writers: atVictims },
       line: 'the disk of PATH takes no more data: …',
       metric: compared(

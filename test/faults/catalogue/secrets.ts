@@ -50,6 +50,7 @@ export const secrets: readonly Fault[] = [
     },
     symptom: {
       title: 'a process has another `cluster_secret`',
+      problem: 'member-silent',
       log: { title: 'the process itself, and every other', writers: atVictims },
       line: 'refused frames that do not belong to this cluster',
       metric: compared(

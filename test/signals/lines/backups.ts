@@ -1,6 +1,6 @@
 import { ONE_NODE } from '../../faults/flags.ts';
 import type { Line, Signal, Subject } from '../line.ts';
-import { alert, commandPrints, kvstore } from '../signals.ts';
+import { alert, commandPrints, kvstore, problem } from '../signals.ts';
 
 const verifyFails: Signal = {
   title: '`kvstore backup verify` exits with 1',
@@ -38,6 +38,7 @@ function linesOf(
       verifyFails,
       commandPrints('backup list', 'FAILING'),
       commandPrints('status', 'FAILING on'),
+      problem('backups'),
       alert(alertName),
     ],
     withinSeconds: kind === 'hangs' ? 45 : 15,

@@ -1,15 +1,10 @@
 import { ONE_NODE } from '../../faults/flags.ts';
 import { linesOf, type Signal, type Subject } from '../line.ts';
-import { alert, check, commandPrints, consoleNotice } from '../signals.ts';
+import { alert, check, commandPrints, consoleNotice, problem } from '../signals.ts';
 import { addSink } from './sinks.ts';
 
 function reporting(text: string): readonly Signal[] {
-  return [
-    commandPrints('status', text),
-    check('tls', undefined, text),
-    consoleNotice(text),
-    alert('CertificateUnusable'),
-  ];
+  return [problem('tls', text), check('tls', undefined, text), alert('CertificateUnusable')];
 }
 
 const filesOf = (section: string) => ({
@@ -86,7 +81,7 @@ export const certificates: Subject = {
       fault: 'old-nats-certificate',
       clusters: [[...ONE_NODE, '--nats', '1', '--tls']],
       signals: [
-        commandPrints('status', 'the certificate of the nats-server at … expires on'),
+        problem('tls', 'the certificate of the nats-server at … expires on'),
         alert('CertificateEnds'),
       ],
       withinSeconds: 15,

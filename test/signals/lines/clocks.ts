@@ -1,10 +1,10 @@
 import { ONE_NODE } from '../../faults/flags.ts';
 import { LAYOUTS } from '../../support/cluster.ts';
 import type { Subject } from '../line.ts';
-import { alert, commandPrints } from '../signals.ts';
+import { alert, problem } from '../signals.ts';
 
 const reported = (text: string) => [
-  commandPrints('status', text),
+  problem('wrong-clock', text),
   alert('ClockSkew'),
   alert('ClockWrong'),
 ];

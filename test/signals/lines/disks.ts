@@ -1,7 +1,8 @@
+import type { DirectoryFault } from '@kvstore/contract';
 import { atLeader, atVictims } from '../../faults/symptoms.ts';
 import { LAYOUTS } from '../../support/cluster.ts';
 import type { Line, Subject } from '../line.ts';
-import { alert, check, commandPrints, logLine } from '../signals.ts';
+import { alert, check, logLine, problem } from '../signals.ts';
 
 const clusters = Object.values(LAYOUTS);
 
@@ -10,7 +11,7 @@ const stalled = {
   example: 'its file system is frozen',
   clusters,
   signals: [
-    commandPrints('status', 'has a stalled disk'),
+    problem('disk-stalled', 'has a stalled disk'),
     check('members'),
     logLine(atVictims, { red: 'the disk of … is stalled', green: 'the disk of … works again' }),
     alert('DiskStalled'),
@@ -18,12 +19,12 @@ const stalled = {
   withinSeconds: 10,
 } satisfies Partial<Line>;
 
-function lostDirectory(status: string, log: string) {
+function lostDirectory(code: DirectoryFault, status: string, log: string) {
   return {
     dependency: 'the data directory',
     clusters,
     signals: [
-      commandPrints('status', status),
+      problem(code, status),
       check('members'),
       logLine(atVictims, { red: `the data directory … ${log}`, green: 'directory … is back' }),
       alert('DataDirectoryLost'),
@@ -50,13 +51,13 @@ export const disks: Subject = {
     { ...stalled, dependency: 'the disk of the leader', fault: 'frozen-leader-disk' },
     { ...stalled, dependency: 'the disk of a storage', fault: 'frozen-storage-disk' },
     {
-      ...lostDirectory('has lost its data directory', 'is missing'),
+      ...lostDirectory('directory-missing', 'has lost its data directory', 'is missing'),
       kind: 'missing',
       example: 'it is moved away',
       fault: 'missing-data-directory',
     },
     {
-      ...lostDirectory('has had its data directory replaced', 'was replaced'),
+      ...lostDirectory('directory-replaced', 'has had its data directory replaced', 'was replaced'),
       kind: 'replaced',
       example: 'a copy takes its place',
       fault: 'swapped-data-directory',

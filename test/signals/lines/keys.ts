@@ -1,11 +1,10 @@
 import { linesOf, type Subject } from '../line.ts';
-import { alert, check, commandPrints, consoleNotice, logLine } from '../signals.ts';
+import { alert, check, logLine, problem } from '../signals.ts';
 
 const UNAVAILABLE = 'the master key is unavailable';
 const signals = [
-  commandPrints('status', UNAVAILABLE),
+  problem('master-key', UNAVAILABLE),
   check('master-key'),
-  consoleNotice(UNAVAILABLE),
   logLine(() => ['node-1'], { red: UNAVAILABLE, green: 'the master key is available again' }),
   alert('MasterKeyUnavailable'),
 ];
@@ -13,8 +12,7 @@ const LOST = 'a restart would not find the secret';
 const backupKey = {
   dependency: 'the file of `backup_key`',
   signals: [
-    commandPrints('status', LOST),
-    consoleNotice(LOST),
+    problem('secrets', LOST),
     logLine(() => ['node-1'], { red: LOST, green: 'the secret in … is back' }),
     alert('SecretFileLost'),
   ],

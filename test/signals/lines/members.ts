@@ -2,7 +2,7 @@ import { ONE_NODE, THREE_NODES } from '../../faults/flags.ts';
 import { atLeader } from '../../faults/symptoms.ts';
 import { LAYOUTS } from '../../support/cluster.ts';
 import type { Line, Subject } from '../line.ts';
-import { alert, check, commandPrints, consoleNotice, logLine } from '../signals.ts';
+import { alert, check, logLine, problem } from '../signals.ts';
 
 /** A killed process stays down until the repair. */
 const NODES = [...THREE_NODES, '--no-restart'];
@@ -32,9 +32,8 @@ function oneOfSeveralNats(fault: string) {
     dependency: 'one of several nats-servers',
     clusters: [SERVICES, [...ONE_NODE, '--no-restart']].map((flags) => [...flags, '--nats', '3']),
     signals: [
-      commandPrints('status', text),
+      problem('nats-servers', text),
       check('nats-servers'),
-      consoleNotice(text),
       logLine(atLeader, { red: text, green: 'the nats-server at … works again' }),
       alert('NatsServerFails'),
     ],

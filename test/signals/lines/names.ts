@@ -1,6 +1,6 @@
 import { THREE_NODES } from '../../faults/flags.ts';
 import type { Subject } from '../line.ts';
-import { alert, check, commandPrints, logLine } from '../signals.ts';
+import { alert, check, logLine, problem } from '../signals.ts';
 
 const NAME_OF_MEMBER = {
   dependency: 'the name of a member',
@@ -21,7 +21,7 @@ export const names: Subject = {
       example: 'the member is down, and the resolver drops the queries',
       fault: 'dropped-name',
       signals: [
-        commandPrints('status', 'the resolver does not answer for …'),
+        problem('names', 'the resolver does not answer for …'),
         check('names', () => ['node-1'], 'machine-3.test'),
         logLine(() => ['node-1'], {
           red: 'the resolver does not answer for …',

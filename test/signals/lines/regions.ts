@@ -1,6 +1,6 @@
 import { pairWith } from '../../faults/catalogue/regions.ts';
 import { linesOf, type Subject } from '../line.ts';
-import { alert, check, commandPrints, consoleNotice } from '../signals.ts';
+import { alert, check, commandPrints, problem } from '../signals.ts';
 
 const HANGS = { kind: 'hangs', example: 'no answer' } as const;
 const MISSING = { kind: 'missing', example: 'connections are closed' } as const;
@@ -18,7 +18,7 @@ const source = {
   signals: [
     commandPrints('status', 'standby, failing'),
     check('mirror'),
-    consoleNotice('Role standby'),
+    problem('mirror', 'Role standby'),
     alert('MirrorLags'),
   ],
   withinSeconds: 40,
@@ -26,27 +26,19 @@ const source = {
 const standby = {
   dependency: 'the standby of a primary',
   prepare: pairWith.standby,
-  signals: [commandPrints('sink list', 'failing'), consoleNotice('has not asked for changes')],
+  signals: [commandPrints('sink list', 'failing'), problem('mirror', 'has not asked for changes')],
   withinSeconds: 40,
 };
 const activePeer = {
   dependency: 'an active-active peer',
   prepare: pairWith.activePeer,
-  signals: [
-    commandPrints('active list', 'failing'),
-    consoleNotice('Active-active'),
-    alert('MirrorLags'),
-  ],
+  signals: [commandPrints('active list', 'failing'), problem('active-active'), alert('MirrorLags')],
   withinSeconds: 40,
 };
 const witness = {
   dependency: 'the witness',
   prepare: pairWith.witness,
-  signals: [
-    commandPrints('status', 'witness: http…'),
-    consoleNotice('witness: http'),
-    alert('WitnessLost'),
-  ],
+  signals: [problem('failover', 'witness: http…'), alert('WitnessLost')],
   withinSeconds: 15,
 };
 const edgeSource = {
@@ -54,7 +46,7 @@ const edgeSource = {
   signals: [
     commandPrints('status', 'edge, failing'),
     check('source'),
-    consoleNotice('Role edge'),
+    problem('mirror', 'Role edge'),
     alert('MirrorLags'),
   ],
   withinSeconds: 40,
@@ -71,12 +63,7 @@ export const regions: Subject = {
       MISSING,
       {
         ...WIPED,
-        signals: [
-          commandPrints('status', STRANGER),
-          check('mirror'),
-          consoleNotice(STRANGER),
-          alert('TwoPrimaries'),
-        ],
+        signals: [check('mirror'), problem('mirror', STRANGER), alert('TwoPrimaries')],
         withinSeconds: 10,
       },
       BEHIND,
@@ -90,7 +77,7 @@ export const regions: Subject = {
         example: 'this region is 30 days ahead',
         signals: [
           commandPrints('active list', 'clock'),
-          consoleNotice('clock of the other region'),
+          problem('active-active', 'clock of the other region'),
         ],
         withinSeconds: 10,
       },

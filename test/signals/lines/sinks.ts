@@ -2,14 +2,14 @@ import { eventually } from '@kvstore/testing';
 import type { Target } from '../../faults/fault.ts';
 import { send } from '../../faults/inject/requests.ts';
 import { linesOf, type Subject } from '../line.ts';
-import { alert, commandPrints } from '../signals.ts';
+import { alert, commandPrints, problem } from '../signals.ts';
 
 export function addSink(target: Target): Promise<void> {
   const add = () => send(target, 'PUT', 'admin/sinks/search', '{"destination":"receiver"}');
   return eventually('the sink exists', async () => (await add()).ok);
 }
 
-const signals = [commandPrints('sink list', 'failing'), alert('SinkFails')];
+const signals = [commandPrints('sink list', 'failing'), problem('sink'), alert('SinkFails')];
 
 function receiverLines(name: string, dependency: string, another: string) {
   return linesOf(name, { dependency, prepare: addSink, signals, withinSeconds: 10 }, [
