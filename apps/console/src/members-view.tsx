@@ -26,7 +26,8 @@ export function MembersView({ session: { kv, access } }: ViewProps) {
   // Also load the status, because `healthy` in the member list covers only a member's log, not its
   // storage.
   const status = useLoaded(() => kv.call('Status', {}, { timeout: '3s' }), [kv], POLL_MS);
-  const memberStates = status.error === undefined ? status.value?.groups?.[0]?.members : undefined;
+  const currentStatus = status.error === undefined ? status.value : undefined;
+  const memberStates = currentStatus?.groups?.[0]?.members;
   const action = useAction(list.reload);
   const { leader, members } = list.value?.members ?? {};
   const mayChange = hasPermission(access, 'cluster:write');
@@ -69,7 +70,7 @@ export function MembersView({ session: { kv, access } }: ViewProps) {
               return typeof seconds === 'number' ? `in ${seconds} s` : why && `not yet: ${why}`;
             },
           ],
-          ['State', ({ node }) => <Health of={stateOf(node)} />],
+          ['State', ({ node }) => <Health node={node} status={currentStatus} />],
           ['#Priority', ({ priority }) => priority],
           ['#Log', (member) => formatCount(member.match_index)],
           ['Machine', ({ node, address }) => stateOf(node)?.host ?? address],
