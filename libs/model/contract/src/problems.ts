@@ -3,7 +3,7 @@
  * decides which ones apply (`statusProblems`). docs/reference/health.md says what each code means.
  */
 
-export type ProblemLevel = 'critical' | 'warning';
+type ProblemLevel = 'critical' | 'warning';
 export type MemberService = 'consensus' | 'storage';
 export type ProblemCode = keyof typeof REMEDIES;
 
