@@ -19,7 +19,7 @@ export function commandPrints(words: string, text: string): Signal {
     async read(target) {
       const { code, output } = await kvstore(target, ...words.split(' '));
       const isRed = patternOf(text).test(output);
-      if (!isRed && code !== 0) throw new Error(`exit code ${code}: ${output}`);
+      if (!isRed && code !== 0) throw new Error(`exit code ${String(code)}: ${output}`);
       return { isRed, seen: output };
     },
   };

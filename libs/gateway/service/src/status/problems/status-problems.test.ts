@@ -53,7 +53,7 @@ test.each([
   [{ hold: { limit: 34, waiting: [] }, identity: { levelLimit: 34 } }, ['has level 35 already']],
 ])('the facts %j give the problems %j', (facts, expected) => {
   expect(summariesOf(facts)).toEqual(
-    expected.map((text): unknown => expect.stringContaining(text)),
+    expected.map((text) => expect.stringContaining(text) as unknown),
   );
 });
 
