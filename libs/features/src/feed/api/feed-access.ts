@@ -37,8 +37,13 @@ export function ownerAccessCheck(stores: Stores, { owner, settings }: Sink): Acc
   const query = currentRevisionQuery(settings);
   return async () => {
     const refusal = await client.refusalOfQuery(query);
-    const detail = `Its owner, ${owner.principal}, may not read its keys. ${refusal?.detail} Grant the permission, or resume the sink as a user who has it.`;
-    return refusal && { ...refusal, code: 'PERMISSION_DENIED', detail };
+    if (refusal === undefined) return undefined;
+    const advice =
+      refusal.code === 'UNAUTHENTICATED'
+        ? 'It is not a user of the store. Resume the sink as a user who may read them.'
+        : `${refusal.detail} Grant the permission, or resume the sink as a user who has it.`;
+    const detail = `Its owner, ${owner.principal}, may not read its keys. ${advice}`;
+    return { ...refusal, code: 'PERMISSION_DENIED', detail };
   };
 }
 
