@@ -3,14 +3,12 @@
  * the metric and the problem that the page names.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ProblemCode } from '@kvstore/contract';
 import { eventually, needsLinux } from '@kvstore/testing';
 import { faults } from './catalogue.ts';
 import { type Fault, type Target, targetOf, withFault } from './fault.ts';
 import { groupedBySetup, SharedSite } from './shared-site.ts';
 import type { Setup } from './site.ts';
-import type { Reading } from '../signals/line.ts';
-import { gatewayOf, problem as problemSignal } from '../signals/signals.ts';
+import { gatewayOf, printedProblems } from '../signals/signals.ts';
 import { kvstore } from '../support/command-line.ts';
 import { type Cluster, killLeftoverClusters } from '../support/cluster.ts';
 
@@ -31,6 +29,9 @@ const OTHERS = [
   // After an election that the member with the small disk has won.
   'the disk of this leader is full',
 ];
+
+/** Problems that a busy machine or its full disk may cause, with or without a fault. */
+const PROBLEMS_OF_MACHINE = ['request-capacity', 'disk-capacity'];
 
 const setupOf = ({ needs }: Fault): Setup => ({ flags: ['--nats', '3'], needs });
 const rows = groupedBySetup(faults, setupOf).flatMap((fault) =>
@@ -114,18 +115,22 @@ async function untilTold(
   if (logs !== 'terminal' && first?.level !== 'info') expect(first?.remedy).toBeTruthy();
 }
 
-async function untilProblem(
-  code: ProblemCode,
-  state: 'shown' | 'gone',
+/** Waits until the command prints the status's problems, and `accepts` their codes. */
+async function untilProblems(
   target: Target,
+  what: string,
+  accepts: (codes: readonly string[]) => boolean,
 ): Promise<void> {
-  const signal = problemSignal(code, '', (_, ...words) => kvstore(gatewayOf(target), ...words));
-  let reading: Partial<Reading> = {};
+  let seen: unknown;
   await eventually(
-    () => `${signal.title} is ${state}: ${reading.seen}`,
+    () => `${what}: ${String(seen)}`,
     async () => {
-      reading = await signal.read(target).catch((error: unknown) => ({ seen: String(error) }));
-      return reading.isRed === (state === 'shown');
+      const lines = await printedProblems(target, kvstore(gatewayOf(target), 'status')).catch(
+        (error: unknown) => void (seen = error),
+      );
+      if (lines === undefined) return false;
+      seen = lines.join('\n');
+      return accepts(lines.map((line) => /\[(.+?)\]/.exec(line)![1]!));
     },
   );
 }
@@ -142,7 +147,9 @@ test.each(rows)('$title', async (row) => {
   const untilSeen = async (): Promise<void> => {
     await untilTold(line, logs, written);
     await eventually(`the metric shows it: ${metric.title}`, isMeasured);
-    if (problem !== undefined) await untilProblem(problem, 'shown', target);
+    await untilProblems(target, `the command prints ${problem ?? 'the list'}`, (codes) =>
+      problem === undefined ? true : codes.includes(problem),
+    );
   };
   try {
     for (let turn = 1; turn < turns; turn++) {
@@ -154,7 +161,9 @@ test.each(rows)('$title', async (row) => {
       await withFault(fault.inject, target, () => sleep(repairAfterMs));
       await untilSeen();
     }
-    if (problem !== undefined) await untilProblem(problem, 'gone', target);
+    await untilProblems(target, 'no problem is left', (codes) =>
+      codes.every((code) => PROBLEMS_OF_MACHINE.includes(code)),
+    );
   } finally {
     if (fault.spoilsCluster === true) await shared.stop();
   }

@@ -51,20 +51,26 @@ async function checksAt(gateway: string): Promise<Readonly<Record<string, string
 }
 
 /**
- * Red if the status lists a problem with this code and text, and `kvstore status` prints it with
- * the same remedy. Green if neither has it. The console's own suite shows that it prints the list.
+ * Returns the lines of the status's problems, and rejects unless `kvstore status` prints the same.
+ * The console's own suite shows that it prints the list, too.
  */
-export function problem(code: ProblemCode, text = '', run = kvstore): Signal {
-  const isExpected = (line: string): boolean => patternOf(`[${code}] …${text}`).test(line);
+export async function printedProblems(
+  target: Target,
+  command: ReturnType<typeof kvstore>,
+): Promise<readonly string[]> {
+  const [listed, { code, output }] = await Promise.all([listedProblems(target), command]);
+  const printed = output.split('\n').filter((line) => /^(critical|warning) \[/.test(line));
+  if (code === 0 && isDeepStrictEqual(listed.map(withoutFigures), printed.map(withoutFigures)))
+    return listed;
+  throw new Error(`${output}\nthe list:\n${listed.join('\n')}`);
+}
+
+export function problem(code: ProblemCode, text = ''): Signal {
   return {
     title: `the problem \`${code}\`${text && `: \`${text}\``}`,
     async read(target) {
-      const [lines, command] = await Promise.all([listedProblems(target), run(target, 'status')]);
-      const seen = `${command.output}\nthe list:\n${lines.join('\n')}`;
-      const listed = lines.filter(isExpected).map(withoutFigures);
-      const printed = command.output.split('\n').filter(isExpected).map(withoutFigures);
-      if (command.code !== 0 || !isDeepStrictEqual(listed, printed)) throw new Error(seen);
-      return { isRed: listed.length > 0, seen };
+      const seen = (await printedProblems(target, kvstore(target, 'status'))).join('\n');
+      return { isRed: patternOf(`[${code}] …${text}`).test(seen), seen };
     },
   };
 }
