@@ -7,7 +7,7 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import { LOG_START, nodeId, term } from '@kvstore/std';
-import { eventually } from '@kvstore/testing';
+import { announcementWith, eventually } from '@kvstore/testing';
 import { NodeDiscovery } from './heard-nodes.ts';
 
 const node = nodeId('node-1');
@@ -30,17 +30,16 @@ test('nodes are known by announcements, beacons, votes and hellos, if they have 
     body: Uint8Array = Buffer.from('{}'),
   ) => bus.publish(subject, from.seal(kind, term(1), body));
   const { index, chain } = LOG_START;
-  const announcement = encodeAnnouncement({
-    clusterTag: 1,
-    commitIndex: index,
-    chain,
-    cutPoint: index,
-    flushTo: index,
-    epoch: 0,
-    archiveFrom: index,
-    restMs: 0,
-    members: [node, nodeId('node-2')],
-  });
+  const announcement = encodeAnnouncement(
+    announcementWith({
+      commitIndex: index,
+      chain,
+      cutPoint: index,
+      flushTo: index,
+      archiveFrom: index,
+      members: [node, nodeId('node-2')],
+    }),
+  );
   const hello = subjects.control('consensus', node, 'hello');
   send(subjects.beacon, framesOf('storage', 'node-9', 2), FrameKind.beacon);
   send(hello, framesOf('gateway', 'gateway-1'), FrameKind.controlRequest);

@@ -26,7 +26,13 @@ import {
   renewStart,
 } from '@kvstore/sequencer';
 import { crash, LOG_START, type NodeId, nodeId, term, type Timers } from '@kvstore/std';
-import { answerControl, eventually, MemoryDisk, realTimers } from '@kvstore/testing';
+import {
+  announcementWith,
+  answerControl,
+  eventually,
+  MemoryDisk,
+  realTimers,
+} from '@kvstore/testing';
 
 const [n1, n2, n3, n4] = ['n1', 'n2', 'n3', 'n4'].map(nodeId) as [NodeId, NodeId, NodeId, NodeId];
 const CLUSTER_ID = '51b51b00-0000-4000-8000-000000000000';
@@ -249,17 +255,17 @@ test('a node that knows only replaced members discovers the current ones', async
   await four.start([n4]);
   await three.start();
   const sender = { role: SenderRole.consensus, name: n4, incarnation: 1 };
-  const announcement = encodeAnnouncement({
-    clusterTag: clusterTagOf(CLUSTER_ID),
-    commitIndex: LOG_START.index,
-    chain: LOG_START.chain,
-    cutPoint: LOG_START.index,
-    flushTo: LOG_START.index,
-    archiveFrom: LOG_START.index,
-    epoch: 0,
-    restMs: 0,
-    members: [n3, n4],
-  });
+  const announcement = encodeAnnouncement(
+    announcementWith({
+      clusterTag: clusterTagOf(CLUSTER_ID),
+      commitIndex: LOG_START.index,
+      chain: LOG_START.chain,
+      cutPoint: LOG_START.index,
+      flushTo: LOG_START.index,
+      archiveFrom: LOG_START.index,
+      members: [n3, n4],
+    }),
+  );
   const frame = new FrameCodec({ ...identity, sender }).seal(
     FrameKind.announcement,
     term(1),

@@ -87,3 +87,10 @@ export { TcpProxy } from './tcp-proxy.ts';
 export type { ProxyDirection } from './tcp-proxy.ts';
 export { UNLEVELED_KEYS } from './unleveled-keys.ts';
 export { linkedThreads } from './linked-threads.ts';
+export {
+  announcementWith,
+  beaconWith,
+  framesOf,
+  testIdentity,
+  testSubjects,
+} from './test-frames.ts';

@@ -1,24 +1,17 @@
 import {
   encodeReadIndexRequest,
-  FrameCodec,
   FrameKind,
   type Payload,
-  SenderRole,
   TERM_QUERY,
   type TermQuery,
 } from '@kvstore/contract';
 import { term } from '@kvstore/std';
-import { VirtualTime } from '@kvstore/testing';
+import { framesOf, VirtualTime } from '@kvstore/testing';
 import * as fc from 'fast-check';
 import { READ_BARRIER_MS } from './read-barrier.ts';
 import { ReadIndexMerger } from './shared-rounds.ts';
 
-const frames = new FrameCodec({
-  cluster: 'test',
-  group: 'g0',
-  secret: new Uint8Array(32),
-  sender: { role: SenderRole.gateway, name: 'gateway-1', incarnation: 1 },
-});
+const frames = framesOf('gateway', 'gateway-1');
 
 /** Each reply is the position of its request in `sent`. */
 function recordingRounds() {

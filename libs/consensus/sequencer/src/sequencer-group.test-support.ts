@@ -14,8 +14,14 @@ import {
   sealBeacon,
   SenderRole,
 } from '@kvstore/contract';
-import { chain, logIndex, type NodeId, nodeId, term } from '@kvstore/std';
-import { eventually, MemoryHardState, MemoryLogStore } from '@kvstore/testing';
+import { logIndex, type NodeId, nodeId, term } from '@kvstore/std';
+import {
+  beaconWith,
+  eventually,
+  framesOf,
+  MemoryHardState,
+  MemoryLogStore,
+} from '@kvstore/testing';
 import type { Sequencer } from './sequencer.ts';
 import type { SequencerConfig, SequencerOptions } from './sequencer-options.ts';
 import type { SequencerNotice } from './sequencer-report.ts';
@@ -113,19 +119,14 @@ export class Group {
   }
 
   tell(node: NodeId, durable: number, more: Partial<Beacon> = {}): void {
-    const sender = { role: SenderRole.storage, name: node, incarnation: 1 };
-    const beacon = {
+    const beacon = beaconWith({
       clusterTag: CLUSTER_TAG,
       applied: logIndex(durable),
       durable: logIndex(durable),
-      chain: chain(0),
-      nextDue: undefined,
-      healthy: true,
       wallMs: steadyTime.wallMs(),
-      needs: undefined,
       ...more,
-    };
-    this.bus.publish(subjects.beacon, sealBeacon(new FrameCodec({ ...identity, sender }), beacon));
+    });
+    this.bus.publish(subjects.beacon, sealBeacon(framesOf('storage', node), beacon));
   }
 
   firstIndexes(): number[] {

@@ -1,15 +1,21 @@
 /** A sequencer over the memory bus, on memory stores and a time that load does not disturb. */
 import type { MemoryBus } from '@kvstore/bus';
-import { clusterTagOf, Subjects } from '@kvstore/contract';
+import { clusterTagOf } from '@kvstore/contract';
 import { SeededRandom } from '@kvstore/std';
-import { MemoryHardState, MemoryLogStore, SteadyTime } from '@kvstore/testing';
+import {
+  MemoryHardState,
+  MemoryLogStore,
+  SteadyTime,
+  testIdentity,
+  testSubjects,
+} from '@kvstore/testing';
 import { Sequencer } from './sequencer.ts';
 import type { SequencerOptions } from './sequencer-options.ts';
 
 export const CLUSTER = '7e57c1a5-0000-4000-8000-000000000000';
 export const CLUSTER_TAG = clusterTagOf(CLUSTER);
-export const identity = { cluster: 'test', group: 'g0', secret: new Uint8Array(32).fill(7) };
-export const subjects = new Subjects(identity.cluster, identity.group);
+export const identity = testIdentity;
+export const subjects = testSubjects;
 export const steadyTime = new SteadyTime();
 
 type Chosen = Pick<SequencerOptions, 'node' | 'voters' | 'onFatal'>;

@@ -13,7 +13,7 @@ import {
   SenderRole,
 } from '@kvstore/contract';
 import { chain, logIndex, logTimeMs, nodeId, term } from '@kvstore/std';
-import { eventually, VirtualTime } from '@kvstore/testing';
+import { beaconWith, eventually, framesOf, VirtualTime } from '@kvstore/testing';
 import {
   CLUSTER,
   CLUSTER_TAG,
@@ -28,10 +28,7 @@ const FOREIGN_TAG = clusterTagOf('7e57c1a6-0000-4000-8000-000000000000');
 
 describe('the cut point of announcements', () => {
   const bus = new MemoryBus();
-  const storage = new FrameCodec({
-    ...identity,
-    sender: { role: SenderRole.storage, name: node, incarnation: 1 },
-  });
+  const storage = framesOf('storage', node);
   const announcements: CommitAnnouncement[] = [];
   const failures: unknown[] = [];
   const sequencer = makeSequencer(bus, {
@@ -141,26 +138,19 @@ test('while expired data remains, clock entries follow the beacons, 20 ms apart'
       throw error;
     },
   });
-  const storage = new FrameCodec({
-    ...identity,
-    sender: { role: SenderRole.storage, name: node, incarnation: 1 },
-  });
+  const storage = framesOf('storage', node);
   const lastIndex = (): number => sequencer.status().lastIndex;
   const pass = async (ms: number): Promise<void> => {
     time.goTo(time.nowMs + ms);
     for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
   };
   const tell = (applied: number, due: boolean): void => {
-    const beacon = {
+    const beacon = beaconWith({
       clusterTag: CLUSTER_TAG,
-      chain: chain(0),
-      healthy: true,
       wallMs: time.wallMs(),
       applied: logIndex(applied),
-      durable: logIndex(0),
       nextDue: due ? logTimeMs(1) : undefined,
-      needs: undefined,
-    };
+    });
     bus.publish(subjects.beacon, sealBeacon(storage, beacon));
   };
   await sequencer.start(CLUSTER);

@@ -1,18 +1,10 @@
 import { MemoryBus } from '@kvstore/bus';
-import {
-  type BackupReport,
-  encodeControl,
-  type Failure,
-  FrameCodec,
-  FrameKind,
-  Subjects,
-} from '@kvstore/contract';
+import { type BackupReport, encodeControl, type Failure, FrameKind } from '@kvstore/contract';
 import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import { crash, nodeId, SeededRandom, term } from '@kvstore/std';
-import { VirtualTime } from '@kvstore/testing';
+import { framesOf, testSubjects, VirtualTime } from '@kvstore/testing';
 import { ClusterClient } from './cluster-client.ts';
 
-const identity = { cluster: 'test', group: 'g0', secret: new Uint8Array(32).fill(1) };
 const HOUR = 3_600_000;
 
 let bus: MemoryBus;
@@ -46,9 +38,8 @@ function start(isAlone = false, isBackupStandby = false): ClusterClient {
 
 /** Starts a fake backup service, and returns a function that stops it. */
 function serve(): () => void {
-  const sender = { role: 'backup', name: 'backup-1', incarnation: 1 } as const;
-  const frames = new FrameCodec({ ...identity, sender });
-  const subject = new Subjects('test', 'g0').control('backup', 'backup-1', 'backup');
+  const frames = framesOf('backup', 'backup-1');
+  const subject = testSubjects.control('backup', 'backup-1', 'backup');
   const { unsubscribe } = bus.subscribe(subject, ({ respond }) =>
     respond(frames.seal(FrameKind.controlReply, term(0), encodeControl({ kind: 'backups' }))),
   );
@@ -115,7 +106,7 @@ test('a request is retryable after the service has answered once, or without a b
 
 test('a restore or a backup whose answer is lost may have started', async () => {
   const client = start();
-  bus.subscribe(new Subjects('test', 'g0').control('backup', 'backup-1', 'backup'), () => {});
+  bus.subscribe(testSubjects.control('backup', 'backup-1', 'backup'), () => {});
   const unknown = { code: 'COMMIT_UNKNOWN' };
   expect(await client.admin.backups({ kind: 'restore', replace: true }, 1)).toMatchObject(unknown);
   expect(await client.admin.backups({ kind: 'make' }, 1)).toMatchObject(unknown);

@@ -6,25 +6,19 @@ import {
   encodeControl,
   failure,
   type Failure,
-  FrameCodec,
   FrameKind,
   type MemberList,
   type MemberQuestion,
   type MemberReply,
   SenderRole,
   STORAGES_BEHIND,
-  Subjects,
 } from '@kvstore/contract';
 import { type NodeId, nodeId, term } from '@kvstore/std';
-import { eventually, realClock, realTimers } from '@kvstore/testing';
+import { eventually, framesOf, realClock, realTimers, testSubjects } from '@kvstore/testing';
 import { MemberClient } from './member-client.ts';
 import type { Routing } from './routing.ts';
 
 const [n1, n2] = ['node-1', 'node-2'].map(nodeId) as [NodeId, NodeId];
-const identity = { cluster: 'test', group: 'g0', secret: new Uint8Array(32).fill(7) };
-const subjects = new Subjects(identity.cluster, identity.group);
-const framesOf = (role: SenderRole, name: string): FrameCodec =>
-  new FrameCodec({ ...identity, sender: { role, name, incarnation: 1 } });
 
 const list = (leader: NodeId): MemberList => ({
   kind: 'members',
@@ -56,7 +50,7 @@ beforeEach(() => {
   client = new MemberClient({
     bus,
     frames: framesOf(SenderRole.gateway, 'gateway-1'),
-    subjects,
+    subjects: testSubjects,
     routing,
     clock: realClock,
     timers: realTimers,
@@ -74,7 +68,7 @@ function consensus(
 ): MemberQuestion[] {
   const asked: MemberQuestion[] = [];
   const frames = framesOf(SenderRole.consensus, node);
-  bus.subscribe(subjects.control('consensus', node, 'members'), (message) => {
+  bus.subscribe(testSubjects.control('consensus', node, 'members'), (message) => {
     const request = frames.receive(message.payload, FrameKind.controlRequest, decodeControl);
     const answer = answers[Math.min(asked.length, answers.length - 1)] as MemberReply | 'silence';
     asked.push(request?.body as MemberQuestion);

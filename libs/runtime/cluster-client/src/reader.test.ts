@@ -17,11 +17,9 @@ import {
   payloadBytes,
   ReadStatus,
   sealBeacon,
-  Subjects,
 } from '@kvstore/contract';
 import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import {
-  chain,
   decodeUtf8,
   encodeUtf8,
   logIndex,
@@ -32,14 +30,21 @@ import {
   SeededRandom,
   term,
 } from '@kvstore/std';
-import { eventually, realClock, realTimers } from '@kvstore/testing';
+import {
+  announcementWith,
+  beaconWith,
+  eventually,
+  framesOf,
+  realClock,
+  realTimers,
+  testSubjects,
+} from '@kvstore/testing';
 import { BATCH_LIMITS } from './batch-limits.ts';
 import { ClusterClient } from './cluster-client.ts';
 import type { GetRequest } from './kv-cluster.ts';
 
 const nodes = ['node-1', 'node-2', 'node-3'].map(nodeId);
 const [leader, other] = nodes as [NodeId, NodeId, NodeId];
-const identity = { cluster: 'test', group: 'g0', secret: new Uint8Array(32).fill(1) };
 const NOTHING = new Uint8Array(0);
 
 const get = (key: string, kind: 'linearizable' | 'lease' = 'linearizable'): GetRequest => ({
@@ -72,11 +77,10 @@ class ScriptedCluster {
   readonly asked = new Map(nodes.map((node) => [node, [] as string[]]));
   /** How many reads of a request each storage has time for. */
   readonly answersMax = new Map<NodeId, number>();
-  readonly #subjects = new Subjects('test', 'g0');
   readonly #heartbeat: NodeJS.Timeout;
 
   constructor() {
-    this.bus.subscribe(this.#subjects.consensus(leader, 'read-index'), ({ payload, respond }) => {
+    this.bus.subscribe(testSubjects.consensus(leader, 'read-index'), ({ payload, respond }) => {
       const codec = frames('consensus', leader);
       const { body } = codec.receive(payload, FrameKind.readIndex, decodeReadIndexRequest)!;
       this.isGatewayBusy = body.isBusy;
@@ -95,7 +99,7 @@ class ScriptedCluster {
 
   #listen(node: NodeId): void {
     const codec = frames('storage', node);
-    this.bus.subscribe(this.#subjects.storage(node, 'read'), ({ payload, respond }) => {
+    this.bus.subscribe(testSubjects.storage(node, 'read'), ({ payload, respond }) => {
       const { reads, minIndex } = codec.receive(payload, FrameKind.read, decodeRead)!.body;
       this.largestBatch = Math.max(this.largestBatch, reads.length);
       this.largestFrameBytes = Math.max(this.largestFrameBytes, payloadBytes(payload).length);
@@ -110,37 +114,24 @@ class ScriptedCluster {
   }
 
   #announce(): void {
-    const announcement = encodeAnnouncement({
-      clusterTag: 1,
-      commitIndex: logIndex(1),
-      chain: chain(0),
-      cutPoint: logIndex(0),
-      flushTo: logIndex(0),
-      archiveFrom: logIndex(2),
-      restMs: 0,
-      epoch: 0,
-      members: nodes,
-    });
+    const announcement = encodeAnnouncement(
+      announcementWith({ commitIndex: logIndex(1), archiveFrom: logIndex(2), members: nodes }),
+    );
     const sealed = frames('consensus', leader).seal(FrameKind.announcement, term(1), announcement);
-    this.bus.publish(this.#subjects.announcement, sealed);
+    this.bus.publish(testSubjects.announcement, sealed);
     for (const node of nodes) {
-      const beacon = {
-        clusterTag: 1,
+      const beacon = beaconWith({
         applied: logIndex(1),
-        durable: logIndex(0),
-        chain: chain(0),
-        nextDue: undefined,
         healthy: this.areStoragesHealthy,
         wallMs: Date.now(),
-        needs: undefined,
-      };
-      this.bus.publish(this.#subjects.beacon, sealBeacon(frames('storage', node), beacon));
+      });
+      this.bus.publish(testSubjects.beacon, sealBeacon(frames('storage', node), beacon));
     }
   }
 }
 
 function frames(role: 'consensus' | 'storage', name: NodeId): FrameCodec {
-  return new FrameCodec({ ...identity, sender: { role, name, incarnation: 1 } });
+  return framesOf(role, name);
 }
 
 describe('a reader', () => {

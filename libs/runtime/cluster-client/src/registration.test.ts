@@ -1,28 +1,18 @@
 import { MemoryBus } from '@kvstore/bus';
-import {
-  decodeBatch,
-  decodePropose,
-  FrameCodec,
-  FrameKind,
-  OutcomeStatus,
-  Subjects,
-} from '@kvstore/contract';
+import { decodeBatch, decodePropose, FrameKind, OutcomeStatus } from '@kvstore/contract';
 import { nodeId, revision, SeededRandom, term } from '@kvstore/std';
 import { type Batch, encodeOutcomes, type Outcome, RejectCode } from '@kvstore/state-machine';
-import { eventually, VirtualTime } from '@kvstore/testing';
+import { eventually, framesOf, testSubjects, VirtualTime } from '@kvstore/testing';
 import { Registration } from './registration.ts';
 import type { Routing } from './routing.ts';
 
 const node = nodeId('node-1');
-const identity = { cluster: 'test', group: 'g0', secret: new Uint8Array(32) };
-const codec = (role: 'gateway' | 'consensus', name: string): FrameCodec =>
-  new FrameCodec({ ...identity, sender: { role, name, incarnation: 1 } });
 
 function start(featureLevel: () => number) {
   const bus = new MemoryBus();
-  const subjects = new Subjects('test', 'g0');
+  const subjects = testSubjects;
   const proposed: Batch[] = [];
-  const consensus = codec('consensus', node);
+  const consensus = framesOf('consensus', node);
   bus.subscribe(subjects.consensus(node, 'propose'), ({ payload }) => {
     const body = consensus.receive(payload, FrameKind.propose, decodePropose)?.body;
     proposed.push(decodeBatch(body!.batch));
@@ -35,7 +25,7 @@ function start(featureLevel: () => number) {
     subjects,
     clock: time,
     random: new SeededRandom(1),
-    frames: codec('gateway', 'gateway-1'),
+    frames: framesOf('gateway', 'gateway-1'),
     routing: { leader: node, home: node, term: term(1) } as unknown as Routing,
     sessionTtlMs: 60_000,
     knows: 3,

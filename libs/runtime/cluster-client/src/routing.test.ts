@@ -4,21 +4,16 @@ import {
   CLUSTER_FORGOTTEN_MS,
   ConsensusOperation,
   encodeAnnouncement,
-  FrameCodec,
   FrameKind,
   STORAGE_SILENT_MS,
   sealBeacon,
-  Subjects,
 } from '@kvstore/contract';
-import { chain, logIndex, type NodeId, nodeId, term } from '@kvstore/std';
+import { logIndex, type NodeId, nodeId, term } from '@kvstore/std';
+import { announcementWith, beaconWith, framesOf, testSubjects } from '@kvstore/testing';
 import { CLUSTER_SILENT_MS } from './cluster-choice.ts';
 import { Routing } from './routing.ts';
 
 const [n1, n2, n3] = ['node-1', 'node-2', 'node-3'].map(nodeId) as [NodeId, NodeId, NodeId];
-const identity = { cluster: 'test', group: 'g0', secret: new Uint8Array(32).fill(1) };
-const subjects = new Subjects('test', 'g0');
-const codec = (role: 'consensus' | 'storage' | 'gateway', name: string): FrameCodec =>
-  new FrameCodec({ ...identity, sender: { role, name, incarnation: 1 } });
 const delivered = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 const LISTEN_MS = 1_500;
@@ -32,8 +27,8 @@ class Scene {
   newClusters = 0;
   readonly routing = new Routing({
     lanes: { data: this.bus, control: this.bus },
-    frames: codec('gateway', 'gateway-1'),
-    subjects,
+    frames: framesOf('gateway', 'gateway-1'),
+    subjects: testSubjects,
     clock: { monotonicMs: () => this.time.ms, wallMs: () => 0 },
     home: n2,
     nodes: [n1, n2, n3],
@@ -59,20 +54,18 @@ class Scene {
     clusterTag = 1,
     members = [n1, n2, n3],
   ): Promise<void> {
-    const body = encodeAnnouncement({
-      clusterTag,
-      commitIndex: logIndex(1),
-      chain: chain(0),
-      cutPoint: logIndex(0),
-      flushTo: logIndex(0),
-      archiveFrom: logIndex(2),
-      restMs,
-      epoch: 0,
-      members,
-    });
+    const body = encodeAnnouncement(
+      announcementWith({
+        clusterTag,
+        commitIndex: logIndex(1),
+        archiveFrom: logIndex(2),
+        restMs,
+        members,
+      }),
+    );
     this.bus.publish(
-      subjects.announcement,
-      codec('consensus', leader).seal(FrameKind.announcement, term(atTerm), body),
+      testSubjects.announcement,
+      framesOf('consensus', leader).seal(FrameKind.announcement, term(atTerm), body),
     );
     await delivered();
   }
@@ -83,17 +76,8 @@ class Scene {
     clusterTag = 1,
   ): Promise<void> {
     for (const [node, index] of Object.entries(applied)) {
-      const beacon = {
-        clusterTag,
-        applied: logIndex(index),
-        durable: logIndex(0),
-        chain: chain(0),
-        nextDue: undefined,
-        healthy,
-        wallMs: 0,
-        needs: undefined,
-      };
-      this.bus.publish(subjects.beacon, sealBeacon(codec('storage', node), beacon));
+      const beacon = beaconWith({ clusterTag, applied: logIndex(index), healthy });
+      this.bus.publish(testSubjects.beacon, sealBeacon(framesOf('storage', node), beacon));
     }
     await delivered();
   }
@@ -146,9 +130,9 @@ describe('routing', () => {
   test('a gateway without a leader calls all members, ten times a second at most', async () => {
     const called: string[] = [];
     for (const node of [n1, n2, n3]) {
-      const subject = subjects.consensus(node, ConsensusOperation.readIndex);
+      const subject = testSubjects.consensus(node, ConsensusOperation.readIndex);
       scene.bus.subscribe(subject, ({ payload }) => {
-        if (codec('consensus', node).open(payload, FrameKind.readIndex)) called.push(node);
+        if (framesOf('consensus', node).open(payload, FrameKind.readIndex)) called.push(node);
       });
     }
     for (const afterMs of [0, 99, 1]) {

@@ -10,11 +10,10 @@ import {
   FrameKind,
   LEVEL_FLOOR,
   ReadStatus,
-  Subjects,
 } from '@kvstore/contract';
 import type { Query } from '@kvstore/state-machine';
 import { crash, logIndex, type NodeId, nodeId, revision, term } from '@kvstore/std';
-import { eventually, range, VirtualTime } from '@kvstore/testing';
+import { eventually, framesOf, range, testSubjects, VirtualTime } from '@kvstore/testing';
 import type { AccessView } from './access-view.ts';
 import { Reader, type ReaderOptions } from './reader.ts';
 import type { Routing } from './routing.ts';
@@ -22,14 +21,7 @@ import { StorageReads, type StorageReadsOptions } from './storage-reads.ts';
 import { waitingQuery, type WaitingRead } from './waiting-read.ts';
 
 const [home, other] = [nodeId('node-1'), nodeId('node-2')];
-const subjects = new Subjects('test', 'g0');
-const codec = (role: 'gateway' | 'storage' | 'consensus'): FrameCodec =>
-  new FrameCodec({
-    cluster: 'test',
-    group: 'g0',
-    secret: new Uint8Array(32),
-    sender: { role, name: home, incarnation: 1 },
-  });
+const codec = (role: 'gateway' | 'storage' | 'consensus'): FrameCodec => framesOf(role, home);
 /** The shortest result: the revision does not exist yet. */
 const FUTURE = Uint8Array.of(5);
 
@@ -42,7 +34,7 @@ function startBus() {
   const rounds = { count: 0 };
   const request = (subject: string, _frame: unknown, timeoutMs: number) =>
     new Promise((resolve) => {
-      if (subject === subjects.consensus(home, ConsensusOperation.readIndex)) {
+      if (subject === testSubjects.consensus(home, ConsensusOperation.readIndex)) {
         rounds.count += 1;
         const body = encodeReadIndexReply({ kind: 'granted', index: logIndex(1) });
         resolve(codec('consensus').seal(FrameKind.readIndexReply, term(1), body));
@@ -66,7 +58,7 @@ function startBus() {
   const options: StorageReadsOptions = {
     bus: { request } as unknown as Bus,
     frames: codec('gateway'),
-    subjects,
+    subjects: testSubjects,
     batchLimits: { readsMax: 1 } as StorageReadsOptions['batchLimits'],
     routing: routing as unknown as Routing,
     clock: new VirtualTime(),
@@ -140,8 +132,8 @@ test('a late query goes to each storage once, and a late answer counts', async (
   const [read] = ask(range());
   for (let sweeps = 0; sweeps < 3; sweeps++) sweepAfter(300);
   expect(sent.map(({ subject, timeoutMs }) => [subject, timeoutMs])).toEqual([
-    [subjects.storage(home, 'read'), 5_000],
-    [subjects.storage(other, 'read'), 1_000],
+    [testSubjects.storage(home, 'read'), 5_000],
+    [testSubjects.storage(other, 'read'), 1_000],
   ]);
   sent[0]!.answer(ReadStatus.served);
   await eventually('the query is answered', () => read!.settled);
@@ -162,7 +154,7 @@ test('ranges that wait are not sent to a storage that lagged on another range', 
   sent[0]!.answer(ReadStatus.behind);
   sent[1]!.answer(ReadStatus.behind);
   await eventually('the rest is sent', () => sent.length === 34);
-  const elsewhere = subjects.storage(other, 'read');
+  const elsewhere = testSubjects.storage(other, 'read');
   expect(sent.slice(32).map(({ subject }) => subject)).toEqual([elsewhere, elsewhere]);
 });
 

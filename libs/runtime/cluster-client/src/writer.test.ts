@@ -13,11 +13,9 @@ import {
   OutcomeStatus,
   type ProposeReply,
   sealBeacon,
-  Subjects,
 } from '@kvstore/contract';
 import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import {
-  chain,
   type Clock,
   crash,
   encodeUtf8,
@@ -39,13 +37,21 @@ import {
   RejectCode,
   rejected,
 } from '@kvstore/state-machine';
-import { eventually, realClock, realTimers, VirtualTime } from '@kvstore/testing';
+import {
+  announcementWith,
+  beaconWith,
+  eventually,
+  framesOf,
+  realClock,
+  realTimers,
+  testSubjects,
+  VirtualTime,
+} from '@kvstore/testing';
 import { ClusterClient } from './cluster-client.ts';
 import type { PutRequest } from './kv-cluster.ts';
 
 const nodes = ['node-1', 'node-2'].map(nodeId) as [NodeId, NodeId];
 const [node, other] = nodes;
-const identity = { cluster: 'test', group: 'g0', secret: new Uint8Array(32).fill(1) };
 
 const put = (key: string): PutRequest => ({
   kind: 'put',
@@ -94,18 +100,12 @@ class ScriptedNode {
   clusterTag = 1;
   /** The number of requests to the other storage. */
   questions = 0;
-  readonly #subjects = new Subjects('test', 'g0');
-  readonly #consensus = new FrameCodec({
-    ...identity,
-    sender: { role: 'consensus', name: node, incarnation: 1 },
-  });
-  readonly #storages = nodes.map(
-    (name) => new FrameCodec({ ...identity, sender: { role: 'storage', name, incarnation: 1 } }),
-  ) as [FrameCodec, FrameCodec];
+  readonly #consensus = framesOf('consensus', node);
+  readonly #storages = nodes.map((name) => framesOf('storage', name)) as [FrameCodec, FrameCodec];
   readonly #heartbeat: NodeJS.Timeout;
 
   constructor() {
-    this.bus.subscribe(this.#subjects.consensus(node, 'propose'), ({ payload, respond }) => {
+    this.bus.subscribe(testSubjects.consensus(node, 'propose'), ({ payload, respond }) => {
       const received = this.#consensus.receive(payload, FrameKind.propose, decodePropose);
       const batch = decodeBatch(received!.body.batch);
       this.proposed.push(batch);
@@ -115,11 +115,11 @@ class ScriptedNode {
       respond(this.#consensus.seal(FrameKind.proposeReply, term(1), encodeProposeReply(reply)));
       if (reply.kind !== 'committed' || !this.sendsOutcomes) return;
       this.bus.publish(
-        this.#subjects.gatewayOutcomes('gateway-1'),
+        testSubjects.gatewayOutcomes('gateway-1'),
         outcomesFrame(this.#storages[0], batch, this.#outcomeOf(batch)),
       );
     });
-    this.bus.subscribe(this.#subjects.storage(other, 'outcomes'), ({ respond }) => {
+    this.bus.subscribe(testSubjects.storage(other, 'outcomes'), ({ respond }) => {
       this.questions += 1;
       const batch = this.proposed.at(-1)!;
       respond(outcomesFrame(this.#storages[1], batch, this.#outcomeOf(batch)));
@@ -149,31 +149,23 @@ class ScriptedNode {
   }
 
   #announce(): void {
-    const announcement = encodeAnnouncement({
-      clusterTag: this.clusterTag,
-      commitIndex: logIndex(1),
-      chain: chain(0),
-      cutPoint: logIndex(0),
-      flushTo: logIndex(0),
-      archiveFrom: logIndex(2),
-      restMs: 0,
-      epoch: 0,
-      members: nodes,
-    });
+    const announcement = encodeAnnouncement(
+      announcementWith({
+        clusterTag: this.clusterTag,
+        commitIndex: logIndex(1),
+        archiveFrom: logIndex(2),
+        members: nodes,
+      }),
+    );
     const sealed = this.#consensus.seal(FrameKind.announcement, term(this.term), announcement);
-    this.bus.publish(this.#subjects.announcement, sealed);
-    const beacon = {
+    this.bus.publish(testSubjects.announcement, sealed);
+    const beacon = beaconWith({
       clusterTag: this.clusterTag,
       applied: logIndex(1),
-      durable: logIndex(0),
-      chain: chain(0),
-      nextDue: undefined,
-      healthy: true,
       wallMs: Date.now(),
-      needs: undefined,
-    };
+    });
     for (const storage of this.#storages) {
-      this.bus.publish(this.#subjects.beacon, sealBeacon(storage, beacon));
+      this.bus.publish(testSubjects.beacon, sealBeacon(storage, beacon));
     }
   }
 }

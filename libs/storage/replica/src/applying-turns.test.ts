@@ -8,10 +8,8 @@ import {
   encodeLive,
   encodeAnnouncement,
   encodePullReply,
-  FrameCodec,
   FrameKind,
   type LogEntry,
-  Subjects,
 } from '@kvstore/contract';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import {
@@ -27,16 +25,17 @@ import {
   term,
 } from '@kvstore/std';
 import { type EncodableCommand, encodeCommand } from '@kvstore/state-machine';
-import { SlowReplicaStore, VirtualTime } from '@kvstore/testing';
+import {
+  announcementWith,
+  framesOf,
+  SlowReplicaStore,
+  testSubjects,
+  VirtualTime,
+} from '@kvstore/testing';
 import { Replica } from './replica.ts';
 
 const node = nodeId('node-1');
-const identity = { cluster: 'test', group: 'g0', secret: new Uint8Array(32).fill(1) };
-const subjects = new Subjects('test', 'g0');
-const consensus = new FrameCodec({
-  ...identity,
-  sender: { role: 'consensus', name: node, incarnation: 1 },
-});
+const consensus = framesOf('consensus', node);
 const CLUSTER_TAG = 1;
 const COUNT = 20;
 
@@ -90,7 +89,7 @@ beforeEach(() => {
   time = new VirtualTime();
   committed = log;
   bus = new MemoryBus();
-  bus.subscribe(subjects.consensus(node, 'pull'), (message) => {
+  bus.subscribe(testSubjects.consensus(node, 'pull'), (message) => {
     const { from } = consensus.receive(message.payload, FrameKind.pull, decodePull)!.body;
     const body = encodePullReply({
       clusterTag: CLUSTER_TAG,
@@ -128,7 +127,7 @@ afterEach(async () => {
 function publish(entries: readonly LogEntry[]): void {
   for (const entry of entries) {
     const body = encodeLive({ clusterTag: CLUSTER_TAG, entry, routes: [] });
-    bus.publish(subjects.live, consensus.seal(FrameKind.live, term(1), body));
+    bus.publish(testSubjects.live, consensus.seal(FrameKind.live, term(1), body));
   }
 }
 
@@ -195,18 +194,15 @@ test('live entries that come together are applied in order, as many in a turn as
 });
 
 test('pulled entries are also applied in order, as many per turn as fit its time', async () => {
-  const body = encodeAnnouncement({
-    clusterTag: CLUSTER_TAG,
-    commitIndex: logIndex(COUNT),
-    chain: log.at(-1)!.chain,
-    cutPoint: logIndex(0),
-    flushTo: logIndex(0),
-    epoch: 0,
-    archiveFrom: logIndex(0),
-    restMs: 0,
-    members: [node],
-  });
-  bus.publish(subjects.announcement, consensus.seal(FrameKind.announcement, term(1), body));
+  const body = encodeAnnouncement(
+    announcementWith({
+      clusterTag: CLUSTER_TAG,
+      commitIndex: logIndex(COUNT),
+      chain: log.at(-1)!.chain,
+      members: [node],
+    }),
+  );
+  bus.publish(testSubjects.announcement, consensus.seal(FrameKind.announcement, term(1), body));
   expect(await appliedPerTurn()).toEqual(new Set([2]));
   expect(store.applied).toMatchObject({ index: COUNT, chain: log.at(-1)!.chain });
   expect(replica.counters).toMatchObject({ entriesApplied: COUNT, entriesRefused: 0 });

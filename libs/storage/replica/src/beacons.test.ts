@@ -1,16 +1,10 @@
 import { MemoryBus } from '@kvstore/bus';
-import { decodeBeacon, FrameCodec, FrameKind, Subjects } from '@kvstore/contract';
+import { decodeBeacon, FrameKind } from '@kvstore/contract';
 import { chain, logIndex } from '@kvstore/std';
-import { VirtualTime } from '@kvstore/testing';
+import { framesOf, testSubjects, VirtualTime } from '@kvstore/testing';
 import { Beacons } from './beacons.ts';
 
-const subjects = new Subjects('test', 'g0');
-const frames = new FrameCodec({
-  cluster: 'test',
-  group: 'g0',
-  secret: new Uint8Array(32).fill(1),
-  sender: { role: 'storage', name: 'node-1', incarnation: 1 },
-});
+const frames = framesOf('storage', 'node-1');
 
 /** A storage that sends beacons, on virtual time. */
 class Scene {
@@ -21,7 +15,7 @@ class Scene {
   readonly beacons = new Beacons({
     bus: this.#bus,
     frames,
-    subjects,
+    subjects: testSubjects,
     clock: this.time,
     timers: this.time,
     readState: () => ({
@@ -39,7 +33,7 @@ class Scene {
   });
 
   constructor() {
-    this.#bus.subscribe(subjects.beacon, ({ payload }) => {
+    this.#bus.subscribe(testSubjects.beacon, ({ payload }) => {
       const beacon = frames.receive(payload, FrameKind.beacon, decodeBeacon)?.body;
       if (beacon !== undefined) this.#told.push([beacon.wallMs, beacon.applied]);
     });

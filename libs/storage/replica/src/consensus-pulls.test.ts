@@ -1,18 +1,13 @@
 import { MemoryBus } from '@kvstore/bus';
-import { BusError, encodePullReply, FrameCodec, FrameKind, Subjects } from '@kvstore/contract';
+import { BusError, encodePullReply, FrameKind } from '@kvstore/contract';
 import { logIndex, nodeId, term } from '@kvstore/std';
+import { framesOf, testSubjects } from '@kvstore/testing';
 import { ConsensusPulls } from './consensus-pulls.ts';
 
 test('pulls succeed although every reply takes a second, and then use the short timeout again', async () => {
   const node = nodeId('node-1');
   const first = logIndex(1);
-  const codecOf = (role: 'consensus' | 'storage') =>
-    new FrameCodec({
-      cluster: 'test',
-      group: 'g0',
-      secret: new Uint8Array(32),
-      sender: { role, name: node, incarnation: 1 },
-    });
+  const codecOf = (role: 'consensus' | 'storage') => framesOf(role, node);
   const bus = new MemoryBus();
   let waitedMs = 0;
   bus.request = async (_subject, _frame, timeoutMs) => {
@@ -22,7 +17,7 @@ test('pulls succeed although every reply takes a second, and then use the short 
     return codecOf('consensus').seal(FrameKind.pullReply, term(1), encodePullReply(reply));
   };
   const frames = codecOf('storage');
-  const subjects = new Subjects('test', 'g0');
+  const subjects = testSubjects;
   const pulls = new ConsensusPulls({ nodes: [node], bus, frames, subjects, clusterTag: () => 1 });
 
   while ((await pulls.pull(node, first, 1)) === undefined) expect(waitedMs).toBeLessThan(10_000);

@@ -10,7 +10,6 @@ import {
   FrameKind,
   FrameRefusal,
   type LogEntry,
-  Subjects,
 } from '@kvstore/contract';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import {
@@ -23,15 +22,20 @@ import {
   nodeId,
   term,
 } from '@kvstore/std';
-import { eventually, MemoryReplicaStore, realClock, realTimers } from '@kvstore/testing';
+import {
+  announcementWith,
+  eventually,
+  framesOf,
+  MemoryReplicaStore,
+  realClock,
+  realTimers,
+  testSubjects,
+} from '@kvstore/testing';
 import { Replica } from './replica.ts';
 
 const [n1, n2, n3] = [nodeId('node-1'), nodeId('node-2'), nodeId('node-3')];
-const identity = { cluster: 'test', group: 'g0', secret: new Uint8Array(32).fill(1) };
-const subjects = new Subjects('test', 'g0');
 const [OURS, THEIRS] = [1, 2];
-const codec = (node: NodeId): FrameCodec =>
-  new FrameCodec({ ...identity, sender: { role: 'consensus', name: node, incarnation: 1 } });
+const codec = (node: NodeId): FrameCodec => framesOf('consensus', node);
 
 /** A chain of `count` entries. Different values of `of` give different histories. */
 function logOf(count: number, of: number): LogEntry[] {
@@ -61,7 +65,7 @@ beforeEach(() => {
   logs = new Map([n1, n2, n3].map((node) => [node, { entries: log, clusterTag: OURS }]));
   for (const node of [n1, n2, n3]) {
     const receiving = codec(node);
-    bus.subscribe(subjects.consensus(node, 'pull'), (message) => {
+    bus.subscribe(testSubjects.consensus(node, 'pull'), (message) => {
       const { from } = receiving.receive(message.payload, FrameKind.pull, decodePull)!.body;
       const { entries, clusterTag } = logs.get(node)!;
       const body = encodePullReply({
@@ -96,22 +100,19 @@ afterEach(async () => {
 
 function publish(entry: LogEntry, clusterTag = OURS): void {
   const body = encodeLive({ clusterTag, entry, routes: [] });
-  bus.publish(subjects.live, codec(n1).seal(FrameKind.live, term(1), body));
+  bus.publish(testSubjects.live, codec(n1).seal(FrameKind.live, term(1), body));
 }
 
 function announcement(commitIndex: number, at = log[commitIndex - 1]!.chain): void {
-  const body = encodeAnnouncement({
-    clusterTag: OURS,
-    commitIndex: logIndex(commitIndex),
-    chain: at,
-    cutPoint: logIndex(0),
-    flushTo: logIndex(0),
-    epoch: 0,
-    archiveFrom: logIndex(0),
-    restMs: 0,
-    members: [n1, n2, n3],
-  });
-  bus.publish(subjects.announcement, codec(n1).seal(FrameKind.announcement, term(1), body));
+  const body = encodeAnnouncement(
+    announcementWith({
+      clusterTag: OURS,
+      commitIndex: logIndex(commitIndex),
+      chain: at,
+      members: [n1, n2, n3],
+    }),
+  );
+  bus.publish(testSubjects.announcement, codec(n1).seal(FrameKind.announcement, term(1), body));
 }
 
 const applied = (): number => replica.status().appliedIndex;

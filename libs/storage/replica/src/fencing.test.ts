@@ -5,26 +5,26 @@ import {
   decodeReadReply,
   encodePullReply,
   encodeRead,
-  FrameCodec,
   FrameKind,
   ReadStatus,
   sealBeacon,
-  Subjects,
 } from '@kvstore/contract';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { logIndex, type NodeId, nodeId, revision, term } from '@kvstore/std';
 import {
+  beaconWith,
   eventually,
+  framesOf,
   MemoryReplicaStore,
   positionAt,
   realClock,
   realTimers,
+  testSubjects,
 } from '@kvstore/testing';
 import { Replica } from './replica.ts';
 import type { ReplicaNotice } from './replica-options.ts';
 
 const [n1, n2] = [nodeId('node-1'), nodeId('node-2')];
-const identity = { cluster: 'test', group: 'g0', secret: new Uint8Array(32).fill(1) };
 const damage = new Error('a block has a wrong checksum');
 
 let bus: MemoryBus;
@@ -46,9 +46,8 @@ function create(consensusNodes: readonly NodeId[], opened = new MemoryReplicaSto
     return setAside.call(store, why);
   };
   [notices, failures, healthy] = [[], [], []];
-  const sender = { role: 'gateway', name: 'gateway-1', incarnation: 1 } as const;
-  const gateway = new FrameCodec({ ...identity, sender });
-  bus.subscribe(new Subjects('test', 'g0').beacon, ({ payload }) => {
+  const gateway = framesOf('gateway', 'gateway-1');
+  bus.subscribe(testSubjects.beacon, ({ payload }) => {
     healthy.push(gateway.receive(payload, FrameKind.beacon, decodeBeacon)!.body.healthy);
   });
   replica = new Replica({
@@ -75,8 +74,7 @@ afterEach(async () => {
 /** Makes each consensus serve a log of 2,000 entries, starting at `firstIndex`. */
 function serveLog(firstIndex: number): void {
   for (const node of [n1, n2]) {
-    const sender = { role: 'consensus', name: node, incarnation: 1 } as const;
-    const consensus = new FrameCodec({ ...identity, sender });
+    const consensus = framesOf('consensus', node);
     const entry = { ...positionAt(1), kind: 1, body: new Uint8Array(3) } as const;
     const body = encodePullReply({
       clusterTag: 1,
@@ -84,7 +82,7 @@ function serveLog(firstIndex: number): void {
       firstIndex: logIndex(firstIndex),
       entries: firstIndex === 1 ? [entry] : [],
     });
-    bus.subscribe(new Subjects('test', 'g0').consensus(node, 'pull'), (message) => {
+    bus.subscribe(testSubjects.consensus(node, 'pull'), (message) => {
       message.respond(consensus.seal(FrameKind.pullReply, term(1), body));
     });
   }
@@ -92,19 +90,9 @@ function serveLog(firstIndex: number): void {
 
 function beaconOf(node: NodeId, applied: number): void {
   const { index, chain } = positionAt(applied);
-  const beacon = {
-    clusterTag: 1,
-    applied: index,
-    durable: index,
-    chain,
-    nextDue: undefined,
-    healthy: true,
-    wallMs: 0,
-    needs: undefined,
-  };
-  const sender = { role: 'storage', name: node, incarnation: 1 } as const;
-  const frame = sealBeacon(new FrameCodec({ ...identity, sender }), beacon);
-  bus.publish(new Subjects('test', 'g0').beacon, frame);
+  const beacon = beaconWith({ applied: index, durable: index, chain });
+  const frame = sealBeacon(framesOf('storage', node), beacon);
+  bus.publish(testSubjects.beacon, frame);
 }
 
 async function write(entries: number): Promise<void> {
@@ -135,8 +123,7 @@ test('damage that a read finds is answered with "ask elsewhere", every time', as
   store.newest = () => {
     throw damage;
   };
-  const sender = { role: 'gateway', name: 'gateway-1', incarnation: 1 } as const;
-  const gateway = new FrameCodec({ ...identity, sender });
+  const gateway = framesOf('gateway', 'gateway-1');
   const read = { namespace: 'default', key: new Uint8Array(1), atRevision: undefined };
   const body = encodeRead({
     minIndex: logIndex(0),
@@ -146,7 +133,7 @@ test('damage that a read finds is answered with "ask elsewhere", every time', as
   });
   for (let times = 1; times <= 2; times++) {
     const frame = gateway.seal(FrameKind.read, term(0), body);
-    const answer = await bus.request(new Subjects('test', 'g0').storage(n1, 'read'), frame, 1_000);
+    const answer = await bus.request(testSubjects.storage(n1, 'read'), frame, 1_000);
     const reply = gateway.receive(answer, FrameKind.readReply, decodeReadReply)?.body;
     expect(reply).toMatchObject({ status: ReadStatus.behind, answers: [] });
     await eventually('it is fenced', isFenced);

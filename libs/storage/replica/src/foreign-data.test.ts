@@ -13,19 +13,23 @@ import {
   OutcomeStatus,
   ReadStatus,
   type SenderRole,
-  Subjects,
 } from '@kvstore/contract';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { LOG_START, logIndex, nodeId, revision, term } from '@kvstore/std';
-import { eventually, MemoryReplicaStore, realClock, realTimers } from '@kvstore/testing';
+import {
+  announcementWith,
+  eventually,
+  framesOf,
+  MemoryReplicaStore,
+  realClock,
+  realTimers,
+  testSubjects,
+} from '@kvstore/testing';
 import { Replica } from './replica.ts';
 import type { ReplicaNotice } from './replica-options.ts';
 
 const node = nodeId('node-1');
-const identity = { cluster: 'test', group: 'g0', secret: new Uint8Array(32).fill(1) };
-const subjects = new Subjects('test', 'g0');
-const codec = (role: SenderRole): FrameCodec =>
-  new FrameCodec({ ...identity, sender: { role, name: 'node-1', incarnation: 1 } });
+const codec = (role: SenderRole): FrameCodec => framesOf(role, 'node-1');
 const gateway = codec('gateway');
 const [OURS, THEIRS] = [1, 2];
 
@@ -41,7 +45,7 @@ describe('a storage', () => {
     notices = [];
     healthy = undefined;
     tags = new Set();
-    bus.subscribe(subjects.beacon, ({ payload }) => {
+    bus.subscribe(testSubjects.beacon, ({ payload }) => {
       const beacon = gateway.receive(payload, FrameKind.beacon, decodeBeacon)?.body;
       healthy = beacon?.healthy;
       tags.add(beacon?.clusterTag);
@@ -72,19 +76,19 @@ describe('a storage', () => {
 
   function announcement(clusterTag: number, members = [node]): void {
     const { index, chain } = LOG_START;
-    const body = encodeAnnouncement({
-      clusterTag,
-      commitIndex: index,
-      chain,
-      cutPoint: index,
-      flushTo: index,
-      epoch: 0,
-      archiveFrom: index,
-      restMs: 0,
-      members,
-    });
+    const body = encodeAnnouncement(
+      announcementWith({
+        clusterTag,
+        commitIndex: index,
+        chain,
+        cutPoint: index,
+        flushTo: index,
+        archiveFrom: index,
+        members,
+      }),
+    );
     bus.publish(
-      subjects.announcement,
+      testSubjects.announcement,
       codec('consensus').seal(FrameKind.announcement, term(1), body),
     );
   }
@@ -92,14 +96,14 @@ describe('a storage', () => {
   async function read(): Promise<ReadStatus> {
     const nothing = { minIndex: logIndex(0), minRevision: revision(0), waitMs: 10, reads: [] };
     const frame = gateway.seal(FrameKind.read, term(0), encodeRead(nothing));
-    const answer = await bus.request(subjects.storage(node, 'read'), frame, 1_000);
+    const answer = await bus.request(testSubjects.storage(node, 'read'), frame, 1_000);
     return gateway.receive(answer, FrameKind.readReply, decodeReadReply)!.body.status;
   }
 
   async function outcome(): Promise<OutcomeStatus> {
     const body = encodeOutcomesQuery({ session: 1024, minIndex: logIndex(0), batches: [1] });
     const frame = gateway.seal(FrameKind.outcomesQuery, term(0), body);
-    const answer = await bus.request(subjects.storage(node, 'outcomes'), frame, 1_000);
+    const answer = await bus.request(testSubjects.storage(node, 'outcomes'), frame, 1_000);
     const decoded = gateway.receive(answer, FrameKind.outcomes, decodeOutcomesFrame)!.body;
     return decoded.batches[0]!.status;
   }

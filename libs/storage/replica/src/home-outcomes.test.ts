@@ -8,27 +8,25 @@ import {
   encodeLive,
   encodeAnnouncement,
   encodePullReply,
-  FrameCodec,
   FrameKind,
-  Subjects,
 } from '@kvstore/contract';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { ByteWriter, LOG_START, logIndex, logTimeMs, nextChain, nodeId, term } from '@kvstore/std';
 import { decodeOutcomes, encodeCommand } from '@kvstore/state-machine';
-import { eventually, MemoryReplicaStore, realClock, realTimers } from '@kvstore/testing';
+import {
+  announcementWith,
+  eventually,
+  framesOf,
+  MemoryReplicaStore,
+  realClock,
+  realTimers,
+  testSubjects,
+} from '@kvstore/testing';
 import { Replica } from './replica.ts';
 
 const node = nodeId('node-1');
-const identity = { cluster: 'test', group: 'g0', secret: new Uint8Array(32).fill(1) };
-const subjects = new Subjects('test', 'g0');
-const consensus = new FrameCodec({
-  ...identity,
-  sender: { role: 'consensus', name: node, incarnation: 1 },
-});
-const gateway = new FrameCodec({
-  ...identity,
-  sender: { role: 'gateway', name: 'gateway-1', incarnation: 1 },
-});
+const consensus = framesOf('consensus', node);
+const gateway = framesOf('gateway', 'gateway-1');
 const clusterTag = 1;
 
 /** The first entry: the registration of a session. */
@@ -62,7 +60,7 @@ test('the waiting gateway receives the outcome once, when the live message arriv
     onFatal: (error) => failures.push(error),
   });
   const told: string[] = [];
-  bus.subscribe(subjects.gatewayOutcomes('gateway-1'), ({ payload }) => {
+  bus.subscribe(testSubjects.gatewayOutcomes('gateway-1'), ({ payload }) => {
     const { session, batches } = decodeOutcomesFrame(
       gateway.open(payload, FrameKind.outcomes)!.body,
     );
@@ -70,7 +68,7 @@ test('the waiting gateway receives the outcome once, when the live message arriv
       told.push(`${session} ${batchNo} ${decodeOutcomes(bytes).kind}`);
     }
   });
-  bus.subscribe(subjects.consensus(node, 'pull'), (message) => {
+  bus.subscribe(testSubjects.consensus(node, 'pull'), (message) => {
     const body = encodePullReply({
       clusterTag,
       commitIndex,
@@ -80,23 +78,18 @@ test('the waiting gateway receives the outcome once, when the live message arriv
     message.respond(consensus.seal(FrameKind.pullReply, term(1), body));
   });
   replica.start();
-  const announcement = encodeAnnouncement({
-    clusterTag,
-    commitIndex,
-    chain: entry.chain,
-    cutPoint: logIndex(0),
-    flushTo: logIndex(0),
-    epoch: 0,
-    archiveFrom: logIndex(0),
-    restMs: 0,
-    members: [node],
-  });
-  bus.publish(subjects.announcement, consensus.seal(FrameKind.announcement, term(1), announcement));
+  const announcement = encodeAnnouncement(
+    announcementWith({ clusterTag, commitIndex, chain: entry.chain, members: [node] }),
+  );
+  bus.publish(
+    testSubjects.announcement,
+    consensus.seal(FrameKind.announcement, term(1), announcement),
+  );
   await eventually('it is pulled and applied', () => replica.status().appliedIndex === 1);
   expect(told).toEqual([]);
   const live = encodeLive({ clusterTag, entry, routes: [{ home: node, gateway: 'gateway-1' }] });
   for (let times = 0; times < 2; times++) {
-    bus.publish(subjects.live, consensus.seal(FrameKind.live, term(1), live));
+    bus.publish(testSubjects.live, consensus.seal(FrameKind.live, term(1), live));
   }
   await eventually('the gateway is told', () => told.length > 0);
   await replica.stop();

@@ -8,17 +8,11 @@ import {
 } from '@kvstore/contract';
 import { type ByteWriter, logIndex, revision, term } from '@kvstore/std';
 import type { StateMachine } from '@kvstore/state-machine';
-import { range, VirtualTime } from '@kvstore/testing';
+import { framesOf, range, VirtualTime } from '@kvstore/testing';
 import { QueryServer } from './query-server.ts';
 import { Waiters } from './waiters.ts';
 
-const codec = (role: 'gateway' | 'storage'): FrameCodec =>
-  new FrameCodec({
-    cluster: 'test',
-    group: 'g0',
-    secret: new Uint8Array(32),
-    sender: { role, name: 'node-1', incarnation: 1 },
-  });
+const codec = (role: 'gateway' | 'storage'): FrameCodec => framesOf(role, 'node-1');
 
 class Harness {
   readonly time = new VirtualTime();

@@ -27,17 +27,11 @@ import {
   revision,
   term,
 } from '@kvstore/std';
-import { SlowReplicaStore, VirtualTime } from '@kvstore/testing';
+import { framesOf, SlowReplicaStore, VirtualTime } from '@kvstore/testing';
 import { ReadServer } from './read-server.ts';
 import { Waiters } from './waiters.ts';
 
-const codec = (role: 'gateway' | 'storage'): FrameCodec =>
-  new FrameCodec({
-    cluster: 'test',
-    group: 'g0',
-    secret: new Uint8Array(32),
-    sender: { role, name: 'node-1', incarnation: 1 },
-  });
+const codec = (role: 'gateway' | 'storage'): FrameCodec => framesOf(role, 'node-1');
 
 /** The session that the first command of the first entry registers. */
 const SESSION = 1_024;

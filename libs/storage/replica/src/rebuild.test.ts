@@ -1,5 +1,5 @@
-import { chain, logIndex, nodeId, type NodeId } from '@kvstore/std';
-import { ManualTimers } from '@kvstore/testing';
+import { logIndex, nodeId, type NodeId } from '@kvstore/std';
+import { beaconWith, ManualTimers } from '@kvstore/testing';
 import { Rebuild } from './rebuild.ts';
 import type { ReceiveOutcome } from './snapshot-receiver.ts';
 import { StoragePeers } from './storage-peers.ts';
@@ -9,16 +9,7 @@ const [FIRST, SECOND] = [nodeId('node-1'), nodeId('node-2')];
 /** Each transfer from the first source brings `bytes` and ends with `outcome`. The second source succeeds. */
 async function transfersFromFirst(outcome: ReceiveOutcome, bytes: number): Promise<number> {
   const peers = new StoragePeers(nodeId('node-3'));
-  const beacon = {
-    clusterTag: 1,
-    applied: logIndex(9),
-    durable: logIndex(9),
-    chain: chain(0),
-    nextDue: undefined,
-    healthy: true,
-    wallMs: 0,
-    needs: undefined,
-  };
+  const beacon = beaconWith({ applied: logIndex(9), durable: logIndex(9) });
   for (const node of [FIRST, SECOND]) peers.recordBeacon(node, beacon, 0);
   let transfers = 0;
   const receiver = {

@@ -1,19 +1,16 @@
 /** A snapshot between two storages over the real bus: how every attempt can end, and what it leaves. */
 import { MemoryBus } from '@kvstore/bus';
-import type { SenderRole } from '@kvstore/contract';
 import {
   decodeSnapshotRequest,
   encodePullReply,
   encodeSnapshotReply,
   encodeSnapshotRequest,
   decodeSnapshotReply,
-  FrameCodec,
   FrameKind,
   type LogEntry,
   SnapshotRefusal,
   type SnapshotReply,
   type SnapshotRequest,
-  Subjects,
 } from '@kvstore/contract';
 import { KeyUnavailableError } from '@kvstore/encryption';
 import {
@@ -26,19 +23,21 @@ import {
   nodeId,
   term,
 } from '@kvstore/std';
-import { MemoryReplicaStore, positionAt, realTimers } from '@kvstore/testing';
+import {
+  framesOf,
+  MemoryReplicaStore,
+  positionAt,
+  realTimers,
+  testSubjects,
+} from '@kvstore/testing';
 import { ConsensusPulls } from './consensus-pulls.ts';
 import type { IncomingSnapshot } from './replica-store.ts';
 import type { ReceiveOutcome } from './snapshot-receiver.ts';
 import { SnapshotReceiver } from './snapshot-receiver.ts';
 import { SnapshotSender } from './snapshot-sender.ts';
 
-const identity = { cluster: 'test', group: 'g0', secret: new Uint8Array(32).fill(1) };
-const subjects = new Subjects('test', 'g0');
 const [SENDER, RECEIVER] = [nodeId('node-1'), nodeId('node-2')];
 const TAG = 77;
-const codec = (role: SenderRole, name: string): FrameCodec =>
-  new FrameCodec({ ...identity, sender: { role, name, incarnation: 1 } });
 
 let bus: MemoryBus;
 let source: MemoryReplicaStore;
@@ -76,8 +75,8 @@ beforeEach(async () => {
   write(source, 'c');
   log = [entryAt(2)];
   onReply = (_, reply) => reply;
-  const sending = codec('storage', SENDER);
-  const opening = codec('storage', SENDER);
+  const sending = framesOf('storage', SENDER);
+  const opening = framesOf('storage', SENDER);
   sender = new SnapshotSender({
     store: source,
     frames: sending,
@@ -93,7 +92,7 @@ beforeEach(async () => {
     servesCluster: (tag) => serves && tag === TAG,
     onFailure: (error) => failures.push(error),
   });
-  bus.subscribe(subjects.storage(SENDER, 'snapshot'), (message) => {
+  bus.subscribe(testSubjects.storage(SENDER, 'snapshot'), (message) => {
     const asked = opening.receive(
       message.payload,
       FrameKind.snapshotRequest,
@@ -102,16 +101,16 @@ beforeEach(async () => {
     sender.onRequest({
       ...message,
       respond: (payload) => {
-        const frame = codec('storage', RECEIVER).open(payload, FrameKind.snapshotReply);
+        const frame = framesOf('storage', RECEIVER).open(payload, FrameKind.snapshotReply);
         const reply = onReply(asked!.body, decodeSnapshotReply(frame!.body));
         if (reply === undefined) return;
         message.respond(sending.seal(FrameKind.snapshotReply, term(0), encodeSnapshotReply(reply)));
       },
     });
   });
-  const consensus = codec('consensus', SENDER);
-  bus.subscribe(subjects.consensus(SENDER, 'pull'), (message) => {
-    const frame = codec('consensus', SENDER).open(message.payload, FrameKind.pull);
+  const consensus = framesOf('consensus', SENDER);
+  bus.subscribe(testSubjects.consensus(SENDER, 'pull'), (message) => {
+    const frame = framesOf('consensus', SENDER).open(message.payload, FrameKind.pull);
     const from = Number(new DataView(frame!.body.slice().buffer).getBigUint64(0));
     const entries = log.filter(({ index }) => index >= from).slice(0, 1);
     const body = encodePullReply({
@@ -122,18 +121,18 @@ beforeEach(async () => {
     });
     message.respond(consensus.seal(FrameKind.pullReply, term(1), body));
   });
-  const frames = codec('storage', RECEIVER);
+  const frames = framesOf('storage', RECEIVER);
   receiver = new SnapshotReceiver({
     store: target,
     appliedIndex: () => target.applied.index,
     bus,
     frames,
-    subjects,
+    subjects: testSubjects,
     pulls: new ConsensusPulls({
       nodes: [SENDER],
       bus,
       frames,
-      subjects,
+      subjects: testSubjects,
       clusterTag: () => TAG,
     }),
     largeBytes: 500_000,
@@ -150,9 +149,9 @@ const receive = (minIndex = 0): Promise<ReceiveOutcome> =>
 
 /** Sends a request directly, to act as another storage or as a misbehaving receiver. */
 async function ask(request: SnapshotRequest, from = 'node-3'): Promise<SnapshotReply> {
-  const frames = codec('storage', from);
+  const frames = framesOf('storage', from);
   const frame = frames.seal(FrameKind.snapshotRequest, term(0), encodeSnapshotRequest(request));
-  const answer = await bus.request(subjects.storage(SENDER, 'snapshot'), frame, 1_000);
+  const answer = await bus.request(testSubjects.storage(SENDER, 'snapshot'), frame, 1_000);
   return decodeSnapshotReply(frames.open(answer, FrameKind.snapshotReply)!.body);
 }
 const opened = async (from?: string): Promise<number> => {

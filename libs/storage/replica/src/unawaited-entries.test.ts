@@ -6,29 +6,26 @@ import {
   encodeEntryBody,
   encodeLive,
   encodeOutcomesQuery,
-  FrameCodec,
   FrameKind,
   type LogEntry,
-  Subjects,
 } from '@kvstore/contract';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { logIndex, logTimeMs, type NodeId, nodeId, term } from '@kvstore/std';
-import { makeEntries, MemoryReplicaStore, VirtualTime } from '@kvstore/testing';
+import {
+  announcementWith,
+  framesOf,
+  makeEntries,
+  MemoryReplicaStore,
+  testSubjects,
+  VirtualTime,
+} from '@kvstore/testing';
 import { Replica } from './replica.ts';
 import { UnawaitedEntries } from './unawaited-entries.ts';
 
 const [own, other] = [nodeId('node-1'), nodeId('node-2')];
-const identity = { cluster: 'test', group: 'g0', secret: new Uint8Array(32).fill(1) };
-const subjects = new Subjects('test', 'g0');
 const clusterTag = 1;
-const frames = new FrameCodec({
-  ...identity,
-  sender: { role: 'consensus', name: other, incarnation: 1 },
-});
-const gateway = new FrameCodec({
-  ...identity,
-  sender: { role: 'gateway', name: 'gateway', incarnation: 1 },
-});
+const frames = framesOf('consensus', other);
+const gateway = framesOf('gateway', 'gateway');
 const body = encodeEntryBody({ stamp: logTimeMs(1), epoch: 0 }, []);
 const log = makeEntries(undefined, 1, [body, body, body, body]);
 const entryAt = (index: number): LogEntry => log[index - 1]!;
@@ -58,31 +55,28 @@ describe('a replica', () => {
 
   async function live(index: number, homes: readonly NodeId[] = [other]): Promise<void> {
     const encoded = encodeLive({ clusterTag, entry: entryAt(index), routes: routesTo(homes) });
-    bus.publish(subjects.live, frames.seal(FrameKind.live, term(1), encoded));
+    bus.publish(testSubjects.live, frames.seal(FrameKind.live, term(1), encoded));
     await turn();
   }
 
   async function announce(index: number): Promise<void> {
     const none = logIndex(0);
-    const encoded = encodeAnnouncement({
-      clusterTag,
-      commitIndex: logIndex(index),
-      chain: entryAt(index).chain,
-      cutPoint: none,
-      flushTo: none,
-      epoch: 0,
-      archiveFrom: none,
-      restMs: 0,
-      members: [own, other],
-    });
-    bus.publish(subjects.announcement, frames.seal(FrameKind.announcement, term(1), encoded));
+    const encoded = encodeAnnouncement(
+      announcementWith({
+        clusterTag,
+        commitIndex: logIndex(index),
+        chain: entryAt(index).chain,
+        members: [own, other],
+      }),
+    );
+    bus.publish(testSubjects.announcement, frames.seal(FrameKind.announcement, term(1), encoded));
     await turn();
   }
 
   async function askForOutcomes(minIndex: number): Promise<void> {
     const query = encodeOutcomesQuery({ session: 1, minIndex: logIndex(minIndex), batches: [1] });
     const frame = gateway.seal(FrameKind.outcomesQuery, term(1), query);
-    bus.publish(subjects.storage(own, 'outcomes'), frame);
+    bus.publish(testSubjects.storage(own, 'outcomes'), frame);
     await turn();
   }
 
@@ -123,7 +117,7 @@ describe('a replica', () => {
   test.each(['read', 'outcomes', 'snapshot'] as const)(
     'applies them when a request arrives on %s',
     async (operation) => {
-      bus.publish(subjects.storage(own, operation), new Uint8Array(0));
+      bus.publish(testSubjects.storage(own, operation), new Uint8Array(0));
       await turn();
       expect(applied()).toBe(2);
     },

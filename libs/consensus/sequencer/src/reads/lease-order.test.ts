@@ -10,24 +10,19 @@ import {
   decodeLive,
   decodeAnnouncement,
   decodeReadIndexReply,
-  FrameCodec,
   FrameKind,
   LeaseBoard,
   type Payload,
   payloadBytes,
-  SenderRole,
 } from '@kvstore/contract';
 import { type NodeId, nodeId, term } from '@kvstore/std';
-import { VirtualTime } from '@kvstore/testing';
+import { framesOf, VirtualTime } from '@kvstore/testing';
 import { decodeMessage } from '../wire/raft-codec.ts';
 import type { Sequencer } from '../sequencer.ts';
-import { CLUSTER, identity, makeSequencer, subjects } from '../sequencer.test-support.ts';
+import { CLUSTER, makeSequencer, subjects } from '../sequencer.test-support.ts';
 
 const nodes = [nodeId('node-1'), nodeId('node-2'), nodeId('node-3')];
-const frames = new FrameCodec({
-  ...identity,
-  sender: { role: SenderRole.gateway, name: 'gateway-1', incarnation: 1 },
-});
+const frames = framesOf('gateway', 'gateway-1');
 
 interface Left {
   readonly from: NodeId;

@@ -1,19 +1,16 @@
 import {
   clusterTagOf,
   ConsensusOperation,
-  FrameCodec,
-  SenderRole,
   TERM_QUERY,
   TERM_REPLY,
   type TermQuery,
 } from '@kvstore/contract';
 import { nodeId, term } from '@kvstore/std';
-import { eventually, MemoryHardState, MemoryLogStore } from '@kvstore/testing';
+import { eventually, framesOf, MemoryHardState, MemoryLogStore } from '@kvstore/testing';
 import { Group, n1 } from '../sequencer-group.test-support.ts';
-import { identity, subjects } from '../sequencer.test-support.ts';
+import { subjects } from '../sequencer.test-support.ts';
 
-const sender = { role: SenderRole.gateway, name: 'gateway-1', incarnation: 1 };
-const frames = new FrameCodec({ ...identity, sender });
+const frames = framesOf('gateway', 'gateway-1');
 
 async function ask({ bus }: Group, node: string) {
   const subject = subjects.consensus(nodeId(node), ConsensusOperation.readIndex);

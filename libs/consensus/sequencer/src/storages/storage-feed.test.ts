@@ -7,20 +7,17 @@ import {
   type Bus,
   ConsensusOperation,
   decodeLive,
-  FrameCodec,
   FrameKind,
   sealReport,
   SenderRole,
 } from '@kvstore/contract';
 import { logIndex, type NodeId, nodeId, term } from '@kvstore/std';
-import { VirtualTime } from '@kvstore/testing';
+import { framesOf, VirtualTime } from '@kvstore/testing';
 import type { Sequencer } from '../sequencer.ts';
-import { CLUSTER, identity, makeSequencer, subjects } from '../sequencer.test-support.ts';
+import { CLUSTER, makeSequencer, subjects } from '../sequencer.test-support.ts';
 
 const nodes = [nodeId('node-1'), nodeId('node-2'), nodeId('node-3')];
-const codec = (role: SenderRole, name: string): FrameCodec =>
-  new FrameCodec({ ...identity, sender: { role, name, incarnation: 1 } });
-const gateway = codec(SenderRole.gateway, 'elsewhere');
+const gateway = framesOf(SenderRole.gateway, 'elsewhere');
 
 let bus: MemoryBus;
 let time: VirtualTime;
@@ -105,7 +102,7 @@ test.each<[string, () => unknown]>([
   [
     'a storage reports readers',
     () => {
-      const frame = sealReport(codec(SenderRole.storage, 'node-3'), { kind: 'readers' });
+      const frame = sealReport(framesOf(SenderRole.storage, 'node-3'), { kind: 'readers' });
       bus.publish(leaderSubject(ConsensusOperation.pull), frame);
     },
   ],

@@ -1,22 +1,18 @@
 import { type Beacon, STORAGE_SILENT_MS } from '@kvstore/contract';
 import { configurationOf } from '@kvstore/raft';
-import { chain, logIndex, logTimeMs, nodeId } from '@kvstore/std';
+import { logIndex, logTimeMs, nodeId } from '@kvstore/std';
+import { beaconWith } from '@kvstore/testing';
 import { Members } from '../members/members.ts';
 import { Storages } from './storages.ts';
 
 const nodes = ['node-1', 'node-2', 'node-3'].map(nodeId);
 const members = new Members({ index: logIndex(0), configuration: configurationOf(nodes) });
-const beacon = (applied: number, nextDue?: number, over: Partial<Beacon> = {}): Beacon => ({
-  clusterTag: 1,
-  applied: logIndex(applied),
-  durable: logIndex(0),
-  chain: chain(0),
-  nextDue: nextDue === undefined ? undefined : logTimeMs(nextDue),
-  healthy: true,
-  wallMs: 0,
-  needs: undefined,
-  ...over,
-});
+const beacon = (applied: number, nextDue?: number, over: Partial<Beacon> = {}): Beacon =>
+  beaconWith({
+    applied: logIndex(applied),
+    nextDue: nextDue === undefined ? undefined : logTimeMs(nextDue),
+    ...over,
+  });
 
 describe('the state that storages report', () => {
   test('the median applied index is what a majority has applied', () => {

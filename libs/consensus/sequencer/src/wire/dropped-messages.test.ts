@@ -11,8 +11,8 @@ import {
   SenderRole,
 } from '@kvstore/contract';
 import type { Message } from '@kvstore/raft';
-import { chain, logIndex, type LogIndex, nodeId, term, type Term } from '@kvstore/std';
-import { eventually } from '@kvstore/testing';
+import { logIndex, type LogIndex, nodeId, term, type Term } from '@kvstore/std';
+import { beaconWith, eventually, framesOf } from '@kvstore/testing';
 import { encodeMessage } from './raft-codec.ts';
 import {
   CLUSTER,
@@ -75,19 +75,14 @@ async function send(incarnation: number, told: Told): Promise<void> {
  * to write.
  */
 function beacon(): void {
-  const sender = { role: SenderRole.storage, name: self, incarnation: 1 };
   const { commitIndex } = sequencer.status();
-  const state = {
+  const state = beaconWith({
     clusterTag: CLUSTER_TAG,
     applied: logIndex(commitIndex),
     durable: logIndex(commitIndex),
-    chain: chain(0),
-    nextDue: undefined,
-    healthy: true,
     wallMs: steadyTime.wallMs(),
-    needs: undefined,
-  };
-  const frames = new FrameCodec({ ...identity, sender });
+  });
+  const frames = framesOf('storage', self);
   bus.publish(subjects.beacon, sealBeacon(frames, state));
 }
 

@@ -3,22 +3,18 @@ import {
   ConsensusOperation,
   type DiskState,
   FEATURE_LEVEL,
-  FrameCodec,
   FrameKind,
   sealBeacon,
   sealReport,
 } from '@kvstore/contract';
-import { chain, logIndex, nodeId, term } from '@kvstore/std';
-import { eventually } from '@kvstore/testing';
+import { nodeId, term } from '@kvstore/std';
+import { beaconWith, eventually, framesOf } from '@kvstore/testing';
 import { CLUSTER, CLUSTER_TAG, identity, steadyTime, subjects } from '../sequencer.test-support.ts';
 import { decodeMessage } from './raft-codec.ts';
 import { type ReceivedMessage, Wire, type WireListener } from './wire.ts';
 
 const node = nodeId('node-1');
-const storage = new FrameCodec({
-  ...identity,
-  sender: { role: 'storage', name: node, incarnation: 1 },
-});
+const storage = framesOf('storage', node);
 storage.recordFeatureLevel(FEATURE_LEVEL);
 
 let bus: MemoryBus;
@@ -43,17 +39,7 @@ beforeEach(() => {
 afterEach(() => bus.close());
 
 function publishBeacon(clusterTag: number): void {
-  const beacon = {
-    clusterTag,
-    applied: logIndex(0),
-    durable: logIndex(0),
-    chain: chain(0),
-    nextDue: undefined,
-    healthy: true,
-    wallMs: 0,
-    needs: undefined,
-    featureLevel: FEATURE_LEVEL,
-  };
+  const beacon = beaconWith({ clusterTag, featureLevel: FEATURE_LEVEL });
   bus.publish(subjects.beacon, sealBeacon(storage, beacon));
 }
 
