@@ -3,7 +3,7 @@
  * Every entry is also applied to a replica whose references have no heads, which must agree.
  */
 import { APPLY_FEATURES } from '@kvstore/features/apply';
-import { lsmConfig, LsmStore, type SegmentMetadata } from '@kvstore/lsm';
+import { lsmConfig, type LsmStore, type SegmentMetadata } from '@kvstore/lsm';
 import {
   type Command,
   decodeResult,
@@ -18,7 +18,7 @@ import {
   tagBytesOf,
 } from '@kvstore/state-machine';
 import { assert, encodeUtf8, logIndex, logTimeMs, revision, term, xxh32 } from '@kvstore/std';
-import { amount, ManualTimers, MemoryEngineFiles, positionAt, range } from '@kvstore/testing';
+import { amount, MemoryEngineFiles, openMemoryStore, positionAt, range } from '@kvstore/testing';
 import {
   folderQuota,
   quota,
@@ -76,16 +76,10 @@ class Replica {
       return { ...source, block };
     };
     const { filters, history } = KEY_RULES;
-    this.store = await LsmStore.open({
+    this.store = await openMemoryStore({
       files,
-      setsAside: false,
       config: lsmConfig({ blockCacheBytes: 0 }),
-      timers: new ManualTimers(),
-      label: 'test',
       keys: hasHeads ? KEY_RULES : { filters, history },
-      onFatal(error) {
-        throw error;
-      },
     });
     this.restart();
     return this;

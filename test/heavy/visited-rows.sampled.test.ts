@@ -1,6 +1,6 @@
 /** History and refusals as factors of work. These tests count the rows that are read, not time. */
 import { APPLY_FEATURES } from '@kvstore/features/apply';
-import { lsmConfig, LsmStore } from '@kvstore/lsm';
+import type { LsmStore } from '@kvstore/lsm';
 import {
   type ChangesQuery,
   type Command,
@@ -27,14 +27,7 @@ import {
   term,
   xxh32,
 } from '@kvstore/std';
-import {
-  amount,
-  changes,
-  ManualTimers,
-  MemoryEngineFiles,
-  positionAt,
-  range,
-} from '@kvstore/testing';
+import { amount, changes, openMemoryStore, positionAt, range } from '@kvstore/testing';
 import { TermReader } from '../../libs/features/src/indexes/apply/terms.ts';
 import {
   addIndex,
@@ -88,17 +81,7 @@ const countingStore: OrderedStore = {
 };
 
 async function start(level = FEATURE_LEVEL): Promise<void> {
-  engine = await LsmStore.open({
-    files: new MemoryEngineFiles(),
-    setsAside: false,
-    config: lsmConfig(),
-    timers: new ManualTimers(),
-    label: 'test',
-    keys: KEY_RULES,
-    onFatal(error) {
-      throw error;
-    },
-  });
+  engine = await openMemoryStore({ keys: KEY_RULES });
   restart();
   session = 0;
   const [registered] = run({ kind: 'register-session', ttlMs: 60_000 });

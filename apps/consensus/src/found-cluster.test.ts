@@ -18,7 +18,7 @@ import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { Self } from '@kvstore/nest-kit';
 import { DataDirectory, dataKeyText, type NodeContext } from '@kvstore/process';
 import { nodeId, SeededRandom, term } from '@kvstore/std';
-import { eventually, realClock, realTimers } from '@kvstore/testing';
+import { eventually, realClock, realTimers, rethrow } from '@kvstore/testing';
 import { Consensus } from './consensus.ts';
 import { foundOrJoinCluster } from './found-cluster.ts';
 
@@ -69,9 +69,7 @@ async function open(
     clock: realClock,
     timers: realTimers,
     random: new SeededRandom(1),
-    onFatal: (error) => {
-      throw error;
-    },
+    onFatal: rethrow,
   };
   return { context, consensus: await Consensus.open(context, {}, log) };
 }

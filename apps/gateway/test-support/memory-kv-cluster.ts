@@ -53,7 +53,7 @@ import {
   SeededRandom,
   term,
 } from '@kvstore/std';
-import { changes, MemoryOrderedStore, realClock, realTimers } from '@kvstore/testing';
+import { changes, MemoryOrderedStore, realClock, realTimers, rethrow } from '@kvstore/testing';
 import { MemoryBackups } from './memory-backups.ts';
 
 const EVENTUAL = { consistency: { kind: 'eventual' }, minRevision: undefined } as const;
@@ -285,9 +285,7 @@ export class MemoryKvCluster implements KvCluster, KvAdmin {
       clock: realClock,
       timers: realTimers,
       random: new SeededRandom(1),
-      onFatal: (error) => {
-        throw error;
-      },
+      onFatal: rethrow,
     });
   }
 

@@ -1,5 +1,7 @@
-import { LsmEngine, lsmConfig, type KeyRules, type LsmConfig } from '@kvstore/lsm';
+import { LsmEngine, lsmConfig, LsmStore, type KeyRules, type LsmConfig } from '@kvstore/lsm';
 import { ManualTimers } from './disk-timers.ts';
+import { MemoryEngineFiles } from './engine-files-memory.ts';
+import { rethrow } from './rethrow.ts';
 import { MemoryManifest, MemorySegmentStore } from './segment-store-memory.ts';
 
 type EngineOptions = Parameters<typeof LsmEngine.open>[0];
@@ -27,9 +29,24 @@ export function openMemoryEngine({
     recovered: manifest.state,
     timers: new ManualTimers(),
     label: 'test',
-    onFatal: (error) => {
-      throw error;
-    },
+    onFatal: rethrow,
+    ...options,
+  });
+}
+
+type StoreOptions = Parameters<typeof LsmStore.open>[0];
+
+/** Opens a store with the defaults of `openMemoryEngine`. */
+export function openMemoryStore(
+  options: Partial<StoreOptions> & Pick<StoreOptions, 'keys'>,
+): Promise<LsmStore> {
+  return LsmStore.open({
+    files: new MemoryEngineFiles(),
+    setsAside: false,
+    config: lsmConfig(),
+    timers: new ManualTimers(),
+    label: 'test',
+    onFatal: rethrow,
     ...options,
   });
 }

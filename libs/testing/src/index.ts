@@ -22,7 +22,7 @@ export type { BusPair } from './bus-conformance.ts';
 export { hostileBytes } from './hostile-bytes.ts';
 export type { HostileDecoder } from './hostile-bytes.ts';
 export { MemoryEngineFiles, MemoryIncomingFiles } from './engine-files-memory.ts';
-export { openMemoryEngine } from './engine-memory.ts';
+export { openMemoryEngine, openMemoryStore } from './engine-memory.ts';
 export { eventually, LocalCluster, realClock, realTimers } from './local-cluster.ts';
 export type { LocalClusterOptions, MemberStores } from './local-cluster.ts';
 export { amount, IS_CI, longTest, some, someInCi } from './evidence.ts';
@@ -94,3 +94,4 @@ export {
   testIdentity,
   testSubjects,
 } from './test-frames.ts';
+export { rethrow } from './rethrow.ts';

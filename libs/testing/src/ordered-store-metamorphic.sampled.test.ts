@@ -10,7 +10,7 @@ import { NodeDisk } from '@kvstore/disk';
 import {
   filterPrefixLengthOf,
   lsmConfig,
-  LsmStore,
+  type LsmStore,
   type KeyRules,
   type KeyValue,
   type LsmConfig,
@@ -18,11 +18,13 @@ import {
 import { openLsmStore, SegmentThread } from '@kvstore/sqlite';
 import { SeededRandom } from '@kvstore/std';
 import { ManualTimers } from './disk-timers.ts';
+import { openMemoryStore } from './engine-memory.ts';
 import { amount } from './evidence.ts';
 import { positionAt } from './log-positions.ts';
 import { MemoryOrderedStore } from './ordered-store-memory.ts';
 import { MemoryEngineFiles } from './engine-files-memory.ts';
 import { realClock } from './local-cluster.ts';
+import { rethrow } from './rethrow.ts';
 
 const DELIMITER = 0xff;
 const NOTHING = new Uint8Array(0);
@@ -153,18 +155,7 @@ describe('the engine agrees with a sorted array', () => {
   test.each(seeds)('in memory, seed %i', async (seed) => {
     const files = new MemoryEngineFiles();
     const { segments, manifest } = files;
-    const open = (config: LsmConfig): Promise<LsmStore> =>
-      LsmStore.open({
-        config,
-        files,
-        setsAside: false,
-        timers: new ManualTimers(),
-        label: 'test',
-        keys,
-        onFatal: (error) => {
-          throw error;
-        },
-      });
+    const open = (config: LsmConfig): Promise<LsmStore> => openMemoryStore({ config, files, keys });
     /** The flush of the abandoned engine must not change the files of the next one. */
     const crash = async (): Promise<void> => {
       const dead = (): Promise<void> => new Promise(() => undefined);
@@ -191,9 +182,7 @@ describe('the engine agrees with a sorted array', () => {
         keys,
         config,
         thread,
-        onFatal: (error) => {
-          throw error;
-        },
+        onFatal: rethrow,
       });
     const crash = (engine: LsmStore): Promise<void> => engine.close();
     await run({ seed, entries: 80, open, crash });

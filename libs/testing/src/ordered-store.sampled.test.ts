@@ -4,10 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NodeDisk } from '@kvstore/disk';
 import type { Keyring } from '@kvstore/encryption';
-import { lsmConfig, LsmStore, type KeyRules, type LsmConfig } from '@kvstore/lsm';
+import { lsmConfig, type KeyRules, type LsmConfig } from '@kvstore/lsm';
 import type { ReplicaStore } from '@kvstore/replica';
 import { openLsmStore, SegmentThread } from '@kvstore/sqlite';
 import { encodeUtf8 } from '@kvstore/std';
+import { openMemoryStore } from './engine-memory.ts';
 import { amount } from './evidence.ts';
 import { MemoryKeyring } from './keyring-memory.ts';
 import { realClock, realTimers } from './local-cluster.ts';
@@ -40,12 +41,11 @@ function engineInMemory(config: Partial<LsmConfig>): () => Promise<StoreHarness<
     const files = new MemoryEngineFiles();
     return {
       open: () =>
-        LsmStore.open({
+        openMemoryStore({
           config: lsmConfig(config),
           files,
           setsAside: true,
           timers: realTimers,
-          label: 'test',
           keys,
           onFatal: failLoudly,
         }),

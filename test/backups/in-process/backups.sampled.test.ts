@@ -18,10 +18,8 @@ import {
 } from '@kvstore/backup';
 import type { ClusterClient } from '@kvstore/cluster-client';
 import { FrameCodec, Subjects } from '@kvstore/contract';
-import { NodeDisk } from '@kvstore/disk';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
-import { openLsmStore, SegmentThread } from '@kvstore/sqlite';
-import { KEY_RULES } from '@kvstore/state-machine';
+import { SegmentThread } from '@kvstore/sqlite';
 import { decodeUtf8, logIndex, type LogIndex, revision, SeededRandom } from '@kvstore/std';
 import {
   amount,
@@ -33,6 +31,7 @@ import {
   realTimers,
 } from '@kvstore/testing';
 import { del, put } from '../../support/requests.ts';
+import { openFileStore } from '../../support/stored/file-store.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { keysAt, type Write } from '../../support/workloads/writers.ts';
 
@@ -53,14 +52,10 @@ beforeEach(async () => {
     openStores: async (node, failed) => {
       const root = join(directory.path, node);
       mkdirSync(root);
-      const store = await openLsmStore({
-        disk: new NodeDisk(root),
+      const store = await openFileStore({
         root,
         directory: 'storage',
         label: `test/g0/${node}`,
-        timers: realTimers,
-        clock: realClock,
-        keys: KEY_RULES,
         config: { memtableBytes: 256 * 1024, levelZeroSegments: 3 },
         setsAside: true,
         onFatal: failed,

@@ -8,11 +8,9 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { type RestorableValue, LiveKeys, replay, ScratchStore } from '@kvstore/backup';
 import type { LogEntry } from '@kvstore/contract';
-import { NodeDisk } from '@kvstore/disk';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { Applier } from '@kvstore/replica';
-import { openLsmStore } from '@kvstore/sqlite';
-import { decodeRecord, decodeResult, KEY_RULES, StateMachine } from '@kvstore/state-machine';
+import { decodeRecord, decodeResult, StateMachine } from '@kvstore/state-machine';
 import {
   ByteReader,
   encodeUtf8,
@@ -25,6 +23,7 @@ import {
   term,
 } from '@kvstore/std';
 import { realClock, realTimers, some } from '@kvstore/testing';
+import { openFileStore } from '../../support/stored/file-store.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
 const LOGS = join(import.meta.dirname, '../../releases/testdata/feature-levels');
@@ -107,20 +106,12 @@ async function written(
   entries: readonly LogEntry[],
 ): Promise<[readonly Step[], readonly Backup[]]> {
   const root = join(directory.path, 'storage');
-  const store = await openLsmStore({
-    disk: new NodeDisk(root),
+  const store = await openFileStore({
     root,
     directory: 'storage',
     label: 'test/g0/node-1',
-    timers: realTimers,
-    clock: realClock,
-    keys: KEY_RULES,
-    setsAside: false,
     // The limits are so small that compactions drop history.
     config: { memtableBytes: 16 * 1024, levelZeroSegments: 2 },
-    onFatal: (error) => {
-      throw error;
-    },
   });
   const machine = new StateMachine(store, APPLY_FEATURES);
   const applier = new Applier(store, machine);

@@ -13,6 +13,7 @@ import {
   type MemberStores,
   realClock,
   realTimers,
+  rethrow,
 } from '@kvstore/testing';
 import { RawGateway } from '../../support/bus/raw-gateway.ts';
 import { put } from '../../support/requests.ts';
@@ -35,9 +36,7 @@ async function openFiles(root: string): Promise<MemberStores> {
       keys: KEY_RULES,
       // Small, so that some of what is written is in segments and the rest only in the log.
       config: { memtableBytes: 16 * 1024 },
-      onFatal: (error) => {
-        throw error;
-      },
+      onFatal: rethrow,
     }),
   };
 }

@@ -1,6 +1,5 @@
 /** The largest revisions that apply makes, over the real engine, and with a watcher. */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
-import { lsmConfig, LsmStore } from '@kvstore/lsm';
 import {
   KEY_RULES,
   type NestedOperation,
@@ -12,9 +11,9 @@ import {
 import {
   eventually,
   LocalCluster,
-  MemoryEngineFiles,
   MemoryHardState,
   MemoryLogStore,
+  openMemoryStore,
   range,
   realTimers,
 } from '@kvstore/testing';
@@ -29,15 +28,7 @@ const cluster = new LocalCluster({
   openStores: async (_node, onFatal) => ({
     log: new MemoryLogStore(),
     hardStates: new MemoryHardState(),
-    store: await LsmStore.open({
-      files: new MemoryEngineFiles(),
-      config: lsmConfig({}),
-      timers: realTimers,
-      label: 'test',
-      keys: KEY_RULES,
-      setsAside: false,
-      onFatal,
-    }),
+    store: await openMemoryStore({ timers: realTimers, keys: KEY_RULES, onFatal }),
   }),
 });
 afterAll(async () => {

@@ -2,7 +2,7 @@
  * A storage that starts behind its log replays it as it was first applied: memtable by memtable.
  * What the log holds above the durable position may be many times what fits the memory.
  */
-import { lsmConfig, LsmStore } from '@kvstore/lsm';
+import { lsmConfig, type LsmStore } from '@kvstore/lsm';
 import type { NodeId } from '@kvstore/std';
 import { KEY_RULES } from '@kvstore/state-machine';
 import {
@@ -11,6 +11,7 @@ import {
   MemoryEngineFiles,
   MemoryHardState,
   MemoryLogStore,
+  openMemoryStore,
   realTimers,
 } from '@kvstore/testing';
 import { get, put } from '../../support/requests.ts';
@@ -30,13 +31,11 @@ test('a log that holds many memtables is replayed with no more live memtables th
   let peakBytes = 0;
   let store: LsmStore | undefined;
   const openStores = async (_node: NodeId, storeFailed: (error: unknown) => void) => {
-    const opened = await LsmStore.open({
+    const opened = await openMemoryStore({
       files,
       config: lsmConfig({ memtableBytes: MEMTABLE_BYTES, numMemtables: NUM_MEMTABLES }),
       timers: realTimers,
-      label: 'test',
       keys: KEY_RULES,
-      setsAside: false,
       onFatal: storeFailed,
     });
     const endEntry = opened.endEntry.bind(opened);

@@ -7,10 +7,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Delivery } from '@kvstore/bus';
 import type { ClusterClient } from '@kvstore/cluster-client';
-import { NodeDisk } from '@kvstore/disk';
 import type { ReplicaStore } from '@kvstore/replica';
-import { openLsmStore } from '@kvstore/sqlite';
-import { KEY_RULES } from '@kvstore/state-machine';
 import { chain, type NodeId, nodeId } from '@kvstore/std';
 import {
   eventually,
@@ -22,9 +19,8 @@ import {
   MemoryLogStore,
   MemoryOrderedStore,
   MemoryReplicaStore,
-  realClock,
-  realTimers,
 } from '@kvstore/testing';
+import { openFileStore } from '../../support/stored/file-store.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { get, put } from '../../support/requests.ts';
 
@@ -302,15 +298,11 @@ describe('on real files', () => {
   const open: OpenStore = async (node, failed) => {
     const root = rootOf(node);
     mkdirSync(root, { recursive: true });
-    const store = await openLsmStore({
-      disk: new NodeDisk(root),
+    const store = await openFileStore({
       root,
       directory: 'storage/g0',
       label: `test/g0/${node}`,
-      timers: realTimers,
-      clock: realClock,
       setsAside: true,
-      keys: KEY_RULES,
       keyring: keyrings.get(node),
       config: { memtableBytes: 128 * 1024 },
       onFatal: failed,

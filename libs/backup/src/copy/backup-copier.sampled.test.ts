@@ -1,6 +1,6 @@
 import type { ConsensusPulls } from '@kvstore/replica';
 import { chain, logIndex, SeededRandom, term, type Timers } from '@kvstore/std';
-import { amount } from '@kvstore/testing';
+import { amount, rethrow } from '@kvstore/testing';
 import { BackupError } from '../backup-error.ts';
 import { BackupKey } from '../objects/backup-key.ts';
 import { joined } from '../objects/parts.test-support.ts';
@@ -65,9 +65,7 @@ class Site {
       latestAnnouncement: () => undefined,
       fetchConfirmedCommitIndex: async () => this.end,
       onNotice: () => undefined,
-      onFatal: (error) => {
-        throw error;
-      },
+      onFatal: rethrow,
     });
     this.#next = () => this.copier.start();
     return this;

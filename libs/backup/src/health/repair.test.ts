@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { encodeEntryBody, type LogEntry, type CommitAnnouncement } from '@kvstore/contract';
 import type { ConsensusPulls } from '@kvstore/replica';
 import { LOG_START, logIndex, logTimeMs, nextChain, term, type Timers } from '@kvstore/std';
-import { eventually, realTimers } from '@kvstore/testing';
+import { eventually, realTimers, rethrow } from '@kvstore/testing';
 import { BackupError } from '../backup-error.ts';
 import { BackupKey } from '../objects/backup-key.ts';
 import { type BackupRecord, fileHashesOf } from '../repository/backup-record.ts';
@@ -89,9 +89,7 @@ async function start(key = KEY): Promise<void> {
     schedule: undefined,
     verify,
     onNotice: () => undefined,
-    onFatal: (error) => {
-      throw error;
-    },
+    onFatal: rethrow,
   });
   service.start();
   await eventually('the state is known', () => healthOf('first').isRestorable !== undefined);

@@ -36,7 +36,7 @@ import {
   SeededRandom,
   term,
 } from '@kvstore/std';
-import { realClock, realTimers } from '@kvstore/testing';
+import { realClock, realTimers, rethrow } from '@kvstore/testing';
 import type { LiveKey } from './live-keys.ts';
 import { ScratchStore } from './scratch-store.ts';
 
@@ -125,9 +125,7 @@ export class TestHistory {
       config: { memtableBytes: 96 * 1024, levelZeroSegments: 3, valueThreshold: 500 },
       setsAside: false,
       thread,
-      onFatal: (error) => {
-        throw error;
-      },
+      onFatal: rethrow,
     });
     const history = new TestHistory(store, seed);
     await history.#apply(undefined);

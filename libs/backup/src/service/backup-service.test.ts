@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { encodeEntryBody, type LogEntry, type CommitAnnouncement } from '@kvstore/contract';
 import type { ConsensusPulls } from '@kvstore/replica';
 import { LOG_START, logIndex, logTimeMs, nextChain, term, type Timers } from '@kvstore/std';
-import { eventually, realClock, realTimers } from '@kvstore/testing';
+import { eventually, realClock, realTimers, rethrow } from '@kvstore/testing';
 import { BackupError } from '../backup-error.ts';
 import { MemoryTarget } from '../target/memory-target.test-support.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
@@ -75,9 +75,7 @@ function begin(options: Partial<BackupServiceOptions> = {}): void {
     retention: { daily: 1, weekly: 0, monthly: 0, timeZone: 'UTC' },
     verify: undefined,
     onNotice: (notice) => notices.push(notice),
-    onFatal: (error) => {
-      throw error;
-    },
+    onFatal: rethrow,
     ...options,
   });
   service.start();

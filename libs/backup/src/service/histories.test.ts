@@ -16,7 +16,7 @@ import {
   term,
   type Timers,
 } from '@kvstore/std';
-import { eventually, realClock, realTimers } from '@kvstore/testing';
+import { eventually, realClock, realTimers, rethrow } from '@kvstore/testing';
 import { MemoryTarget } from '../target/memory-target.test-support.ts';
 import { encodeEntries } from '../repository/log-entries.ts';
 import { CLUSTER, recordOf, store } from '../repository/records.test-support.ts';
@@ -124,9 +124,7 @@ class Store {
       },
       retention: { daily: 1, weekly: 0, monthly: 0, timeZone: 'UTC' },
       onNotice: (notice) => this.notices.push(notice),
-      onFatal: (error) => {
-        throw error;
-      },
+      onFatal: rethrow,
     });
     this.service.start();
     return this;

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { failure, type RestoreState } from '@kvstore/contract';
 import { APPLY_FEATURES, DEFINITION_KINDS } from '@kvstore/features/apply';
-import { eventually, realClock, realTimers } from '@kvstore/testing';
+import { eventually, realClock, realTimers, rethrow } from '@kvstore/testing';
 import { BackupError } from '../backup-error.ts';
 import { MemoryTarget } from '../target/memory-target.test-support.ts';
 import { cleanUp, temporaryFolder } from '../scratch/history.test-support.ts';
@@ -53,9 +53,7 @@ function open(
     logClock: { ...realClock, sync: async () => true },
     timers: realTimers,
     onNotice: (notice) => notices.push(notice),
-    onFatal: (error) => {
-      throw error;
-    },
+    onFatal: rethrow,
     ...more,
   });
 }

@@ -13,7 +13,7 @@ import {
   SenderRole,
 } from '@kvstore/contract';
 import { chain, logIndex, logTimeMs, nodeId, term } from '@kvstore/std';
-import { beaconWith, eventually, framesOf, VirtualTime } from '@kvstore/testing';
+import { beaconWith, eventually, framesOf, rethrow, VirtualTime } from '@kvstore/testing';
 import {
   CLUSTER,
   CLUSTER_TAG,
@@ -134,9 +134,7 @@ test('while expired data remains, clock entries follow the beacons, 20 ms apart'
     clock: time,
     timers: time,
     config: { tickMs: 100 },
-    onFatal: (error) => {
-      throw error;
-    },
+    onFatal: rethrow,
   });
   const storage = framesOf('storage', node);
   const lastIndex = (): number => sequencer.status().lastIndex;

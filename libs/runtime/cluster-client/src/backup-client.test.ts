@@ -2,7 +2,7 @@ import { MemoryBus } from '@kvstore/bus';
 import { type BackupReport, encodeControl, type Failure, FrameKind } from '@kvstore/contract';
 import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import { crash, nodeId, SeededRandom, term } from '@kvstore/std';
-import { framesOf, testSubjects, VirtualTime } from '@kvstore/testing';
+import { framesOf, rethrow, testIdentity, testSubjects, VirtualTime } from '@kvstore/testing';
 import { ClusterClient } from './cluster-client.ts';
 
 const HOUR = 3_600_000;
@@ -18,7 +18,7 @@ afterEach(() => bus.close());
 
 function start(isAlone = false, isBackupStandby = false): ClusterClient {
   return new ClusterClient(DEFINITION_KINDS, {
-    ...identity,
+    ...testIdentity,
     gateway: 'gateway-1',
     incarnation: 1,
     backup: 'backup-1',
@@ -30,9 +30,7 @@ function start(isAlone = false, isBackupStandby = false): ClusterClient {
     timers: time,
     random: new SeededRandom(1),
     isBackupStandby,
-    onFatal: (error) => {
-      throw error;
-    },
+    onFatal: rethrow,
   });
 }
 

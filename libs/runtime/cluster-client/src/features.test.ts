@@ -1,7 +1,7 @@
 /** Tests raising the feature level in a cluster whose processes the test upgrades. */
 import { type Failure, failure, type GatewayClaim } from '@kvstore/contract';
 import { LEVEL_FLOOR } from '@kvstore/state-machine';
-import { VirtualTime } from '@kvstore/testing';
+import { rethrow, VirtualTime } from '@kvstore/testing';
 import { FeatureLevelTracker } from './features.ts';
 import type { NodeStatus } from './kv-cluster.ts';
 
@@ -112,9 +112,7 @@ function begin(
     onFloorWait: (...reported) => floorWaits.push(reported),
     clock: time,
     timers: time,
-    onFatal: (error) => {
-      throw error;
-    },
+    onFatal: rethrow,
   });
 }
 

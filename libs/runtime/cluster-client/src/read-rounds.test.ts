@@ -9,7 +9,7 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import { logIndex, nodeId, term } from '@kvstore/std';
-import { VirtualTime } from '@kvstore/testing';
+import { rethrow, VirtualTime } from '@kvstore/testing';
 import { ReadRounds } from './read-rounds.ts';
 import type { Routing } from './routing.ts';
 import type { WaitingRead } from './waiting-read.ts';
@@ -43,9 +43,7 @@ function gatewayAt(link: { roundTripMs: number }) {
       featureLevel: () => LEVEL_FLOOR - 1,
       clock: time,
       timers: time,
-      onFatal: (error) => {
-        throw error;
-      },
+      onFatal: rethrow,
     },
     {
       wouldQueue: () => false,

@@ -37,6 +37,7 @@ import {
   framesOf,
   realClock,
   realTimers,
+  testIdentity,
   testSubjects,
 } from '@kvstore/testing';
 import { BATCH_LIMITS } from './batch-limits.ts';
@@ -143,7 +144,7 @@ describe('a reader', () => {
 
   const startClient = async (batchLimits = BATCH_LIMITS): Promise<void> => {
     client = new ClusterClient(DEFINITION_KINDS, {
-      ...identity,
+      ...testIdentity,
       batchLimits,
       gateway: 'gateway-1',
       incarnation: 1,

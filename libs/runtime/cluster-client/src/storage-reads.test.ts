@@ -13,7 +13,7 @@ import {
 } from '@kvstore/contract';
 import type { Query } from '@kvstore/state-machine';
 import { crash, logIndex, type NodeId, nodeId, revision, term } from '@kvstore/std';
-import { eventually, framesOf, range, testSubjects, VirtualTime } from '@kvstore/testing';
+import { eventually, framesOf, range, rethrow, testSubjects, VirtualTime } from '@kvstore/testing';
 import type { AccessView } from './access-view.ts';
 import { Reader, type ReaderOptions } from './reader.ts';
 import type { Routing } from './routing.ts';
@@ -63,9 +63,7 @@ function startBus() {
     routing: routing as unknown as Routing,
     clock: new VirtualTime(),
     access: { revision: 0 } as AccessView,
-    onFatal: (error) => {
-      throw error;
-    },
+    onFatal: rethrow,
   };
   return { sent, rounds, options };
 }

@@ -44,6 +44,7 @@ import {
   framesOf,
   realClock,
   realTimers,
+  testIdentity,
   testSubjects,
   VirtualTime,
 } from '@kvstore/testing';
@@ -185,7 +186,7 @@ describe('a writer', () => {
   const startClient = (clock: Clock, timers: Timers, bounds = {}): void => {
     client = new ClusterClient(DEFINITION_KINDS, {
       ...bounds,
-      ...identity,
+      ...testIdentity,
       gateway: 'gateway-1',
       incarnation: 1,
       nodes,

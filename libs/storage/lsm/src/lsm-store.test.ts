@@ -1,8 +1,7 @@
-import { ManualTimers, MemoryEngineFiles, positionAt } from '@kvstore/testing';
+import { MemoryEngineFiles, openMemoryStore, positionAt } from '@kvstore/testing';
 import { encodeUtf8, LOG_START } from '@kvstore/std';
 import { WHOLE_KEYS } from './key-rules.ts';
-import { lsmConfig } from './lsm-config.ts';
-import { LsmStore } from './lsm-store.ts';
+import { type LsmStore } from './lsm-store.ts';
 import { SegmentError } from './segment/segment-error.ts';
 
 const damage = new SegmentError('SEGMENT_CORRUPT', '1.segment', 'SHA-256 is another one');
@@ -11,12 +10,9 @@ describe('damage that is found while a store opens', () => {
   const fatal: Error[] = [];
   let files: MemoryEngineFiles;
   const open = (setsAside: boolean): Promise<LsmStore> =>
-    LsmStore.open({
+    openMemoryStore({
       files,
       setsAside,
-      config: lsmConfig(),
-      timers: new ManualTimers(),
-      label: 'test',
       keys: WHOLE_KEYS,
       onFatal: (error) => void fatal.push(error),
     });

@@ -1,7 +1,12 @@
 import { DiskError, encodeUtf8 } from '@kvstore/std';
-import { ManualTimers, MemoryEngineFiles, positionAt, UNLEVELED_KEYS } from '@kvstore/testing';
-import { lsmConfig } from './lsm-config.ts';
-import { LsmStore } from './lsm-store.ts';
+import {
+  ManualTimers,
+  MemoryEngineFiles,
+  openMemoryStore,
+  positionAt,
+  UNLEVELED_KEYS,
+} from '@kvstore/testing';
+import { type LsmStore } from './lsm-store.ts';
 import { Scrubber } from './scrubber.ts';
 
 let files: MemoryEngineFiles;
@@ -14,12 +19,9 @@ beforeEach(async () => {
   files = new MemoryEngineFiles();
   timers = new ManualTimers();
   told = [];
-  store = await LsmStore.open({
-    config: lsmConfig(),
+  store = await openMemoryStore({
     files,
-    setsAside: false,
     timers,
-    label: 'test',
     keys: UNLEVELED_KEYS,
     onFatal: (error) => void told.push(error),
   });

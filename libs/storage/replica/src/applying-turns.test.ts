@@ -11,7 +11,6 @@ import {
   FrameKind,
   type LogEntry,
 } from '@kvstore/contract';
-import { APPLY_FEATURES } from '@kvstore/features/apply';
 import {
   ApplyProgress,
   ByteWriter,
@@ -32,7 +31,8 @@ import {
   testSubjects,
   VirtualTime,
 } from '@kvstore/testing';
-import { Replica } from './replica.ts';
+import { replicaOn } from './replica.test-support.ts';
+import type { Replica } from './replica.ts';
 
 const node = nodeId('node-1');
 const consensus = framesOf('consensus', node);
@@ -102,14 +102,9 @@ beforeEach(() => {
   store = new SlowReplicaStore(time);
   store.entryMs = 1;
   progress = new ApplyProgress();
-  replica = new Replica({
-    features: APPLY_FEATURES,
-    ...identity,
+  replica = replicaOn(bus, {
     node,
-    incarnation: 1,
     clusterTag: CLUSTER_TAG,
-    consensusNodes: [node],
-    lanes: { data: bus, control: bus },
     store,
     progress,
     clock: time,

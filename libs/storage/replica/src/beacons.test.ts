@@ -1,7 +1,7 @@
 import { MemoryBus } from '@kvstore/bus';
 import { decodeBeacon, FrameKind } from '@kvstore/contract';
 import { chain, logIndex } from '@kvstore/std';
-import { framesOf, testSubjects, VirtualTime } from '@kvstore/testing';
+import { framesOf, rethrow, testSubjects, VirtualTime } from '@kvstore/testing';
 import { Beacons } from './beacons.ts';
 
 const frames = framesOf('storage', 'node-1');
@@ -27,9 +27,7 @@ class Scene {
       needs: undefined,
     }),
     nextDue: () => undefined,
-    onError: (error) => {
-      throw error;
-    },
+    onError: rethrow,
   });
 
   constructor() {

@@ -1,7 +1,7 @@
 /** Where missing entries are looked for, and when the log is believed to have been cut above them. */
 import type { LogEntry } from '@kvstore/contract';
 import { logIndex, type LogIndex, nodeId } from '@kvstore/std';
-import { makeBody, makeEntries, VirtualTime } from '@kvstore/testing';
+import { makeBody, makeEntries, rethrow, VirtualTime } from '@kvstore/testing';
 import { CatchUp, type CatchUpOptions, FED_MS } from './catch-up.ts';
 
 const [n1, n2] = [nodeId('node-1'), nodeId('node-2')];
@@ -43,9 +43,7 @@ function start(options: Partial<CatchUpOptions> = {}): CatchUp {
       applied = entries.at(-1)?.index ?? applied;
     },
     onOvertaken: async (firstIndex) => void overtakenAt.push(firstIndex),
-    onFatal: (error) => {
-      throw error;
-    },
+    onFatal: rethrow,
     ...options,
   });
 }

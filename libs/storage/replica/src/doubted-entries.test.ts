@@ -11,7 +11,6 @@ import {
   FrameRefusal,
   type LogEntry,
 } from '@kvstore/contract';
-import { APPLY_FEATURES } from '@kvstore/features/apply';
 import {
   chain,
   LOG_START,
@@ -22,16 +21,9 @@ import {
   nodeId,
   term,
 } from '@kvstore/std';
-import {
-  announcementWith,
-  eventually,
-  framesOf,
-  MemoryReplicaStore,
-  realClock,
-  realTimers,
-  testSubjects,
-} from '@kvstore/testing';
-import { Replica } from './replica.ts';
+import { announcementWith, eventually, framesOf, testSubjects } from '@kvstore/testing';
+import { replicaOn } from './replica.test-support.ts';
+import type { Replica } from './replica.ts';
 
 const [n1, n2, n3] = [nodeId('node-1'), nodeId('node-2'), nodeId('node-3')];
 const [OURS, THEIRS] = [1, 2];
@@ -77,17 +69,10 @@ beforeEach(() => {
       message.respond(receiving.seal(FrameKind.pullReply, term(1), body));
     });
   }
-  replica = new Replica({
-    features: APPLY_FEATURES,
-    ...identity,
+  replica = replicaOn(bus, {
     node: n1,
-    incarnation: 1,
     clusterTag: OURS,
     consensusNodes: [n1, n2, n3],
-    lanes: { data: bus, control: bus },
-    store: new MemoryReplicaStore(),
-    clock: realClock,
-    timers: realTimers,
     onFatal: (error) => failures.push(error),
   });
   replica.start();

@@ -9,7 +9,6 @@ import {
   ReadStatus,
   sealBeacon,
 } from '@kvstore/contract';
-import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { logIndex, type NodeId, nodeId, revision, term } from '@kvstore/std';
 import {
   beaconWith,
@@ -17,11 +16,11 @@ import {
   framesOf,
   MemoryReplicaStore,
   positionAt,
-  realClock,
   realTimers,
   testSubjects,
 } from '@kvstore/testing';
-import { Replica } from './replica.ts';
+import { replicaOn } from './replica.test-support.ts';
+import type { Replica } from './replica.ts';
 import type { ReplicaNotice } from './replica-options.ts';
 
 const [n1, n2] = [nodeId('node-1'), nodeId('node-2')];
@@ -50,16 +49,11 @@ function create(consensusNodes: readonly NodeId[], opened = new MemoryReplicaSto
   bus.subscribe(testSubjects.beacon, ({ payload }) => {
     healthy.push(gateway.receive(payload, FrameKind.beacon, decodeBeacon)!.body.healthy);
   });
-  replica = new Replica({
-    features: APPLY_FEATURES,
-    ...identity,
+  replica = replicaOn(bus, {
     node: n1,
-    incarnation: 1,
     clusterTag: 1,
     consensusNodes,
-    lanes: { data: bus, control: bus },
     store,
-    clock: realClock,
     // Timers are capped at 20 ms, so that long waits pass quickly.
     timers: { ...realTimers, after: (ms, done) => realTimers.after(Math.min(ms, 20), done) },
     onFatal: (error) => failures.push(error),

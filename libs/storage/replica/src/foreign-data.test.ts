@@ -14,18 +14,10 @@ import {
   ReadStatus,
   type SenderRole,
 } from '@kvstore/contract';
-import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { LOG_START, logIndex, nodeId, revision, term } from '@kvstore/std';
-import {
-  announcementWith,
-  eventually,
-  framesOf,
-  MemoryReplicaStore,
-  realClock,
-  realTimers,
-  testSubjects,
-} from '@kvstore/testing';
-import { Replica } from './replica.ts';
+import { announcementWith, eventually, framesOf, testSubjects } from '@kvstore/testing';
+import { replicaOn } from './replica.test-support.ts';
+import type { Replica } from './replica.ts';
 import type { ReplicaNotice } from './replica-options.ts';
 
 const node = nodeId('node-1');
@@ -50,20 +42,9 @@ describe('a storage', () => {
       healthy = beacon?.healthy;
       tags.add(beacon?.clusterTag);
     });
-    replica = new Replica({
-      features: APPLY_FEATURES,
-      ...identity,
+    replica = replicaOn(bus, {
       node,
-      incarnation: 1,
       clusterTag,
-      consensusNodes: [node],
-      lanes: { data: bus, control: bus },
-      store: new MemoryReplicaStore(),
-      clock: realClock,
-      timers: realTimers,
-      onFatal: (error) => {
-        throw error;
-      },
       onNotice: (notice) => notices.push(notice),
     });
     replica.start();

@@ -10,19 +10,10 @@ import {
   encodePullReply,
   FrameKind,
 } from '@kvstore/contract';
-import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { ByteWriter, LOG_START, logIndex, logTimeMs, nextChain, nodeId, term } from '@kvstore/std';
 import { decodeOutcomes, encodeCommand } from '@kvstore/state-machine';
-import {
-  announcementWith,
-  eventually,
-  framesOf,
-  MemoryReplicaStore,
-  realClock,
-  realTimers,
-  testSubjects,
-} from '@kvstore/testing';
-import { Replica } from './replica.ts';
+import { announcementWith, eventually, framesOf, testSubjects } from '@kvstore/testing';
+import { replicaOn } from './replica.test-support.ts';
 
 const node = nodeId('node-1');
 const consensus = framesOf('consensus', node);
@@ -46,17 +37,9 @@ test('the waiting gateway receives the outcome once, when the live message arriv
   const entry = registration();
   const commitIndex = entry.index;
   const failures: unknown[] = [];
-  const replica = new Replica({
-    features: APPLY_FEATURES,
-    ...identity,
+  const replica = replicaOn(bus, {
     node,
-    incarnation: 1,
     clusterTag,
-    consensusNodes: [node],
-    lanes: { data: bus, control: bus },
-    store: new MemoryReplicaStore(),
-    clock: realClock,
-    timers: realTimers,
     onFatal: (error) => failures.push(error),
   });
   const told: string[] = [];

@@ -9,17 +9,16 @@ import {
   FrameKind,
   type LogEntry,
 } from '@kvstore/contract';
-import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { logIndex, logTimeMs, type NodeId, nodeId, term } from '@kvstore/std';
 import {
   announcementWith,
   framesOf,
   makeEntries,
-  MemoryReplicaStore,
   testSubjects,
   VirtualTime,
 } from '@kvstore/testing';
-import { Replica } from './replica.ts';
+import { replicaOn } from './replica.test-support.ts';
+import type { Replica } from './replica.ts';
 import { UnawaitedEntries } from './unawaited-entries.ts';
 
 const [own, other] = [nodeId('node-1'), nodeId('node-2')];
@@ -60,7 +59,6 @@ describe('a replica', () => {
   }
 
   async function announce(index: number): Promise<void> {
-    const none = logIndex(0);
     const encoded = encodeAnnouncement(
       announcementWith({
         clusterTag,
@@ -83,20 +81,12 @@ describe('a replica', () => {
   beforeEach(async () => {
     const time = new VirtualTime();
     bus = new MemoryBus();
-    replica = new Replica({
-      features: APPLY_FEATURES,
-      ...identity,
+    replica = replicaOn(bus, {
       node: own,
-      incarnation: 1,
       clusterTag,
       consensusNodes: [own, other],
-      lanes: { data: bus, control: bus },
-      store: new MemoryReplicaStore(),
       clock: time,
       timers: time,
-      onFatal: (error) => {
-        throw error;
-      },
     });
     replica.start();
     await live(1);

@@ -16,7 +16,7 @@ import {
   payloadBytes,
 } from '@kvstore/contract';
 import { type NodeId, nodeId, term } from '@kvstore/std';
-import { framesOf, VirtualTime } from '@kvstore/testing';
+import { framesOf, rethrow, VirtualTime } from '@kvstore/testing';
 import { decodeMessage } from '../wire/raft-codec.ts';
 import type { Sequencer } from '../sequencer.ts';
 import { CLUSTER, makeSequencer, subjects } from '../sequencer.test-support.ts';
@@ -79,9 +79,7 @@ class Group {
           timers: this.time,
           config: { tickMs: 100 },
           leaseBoard: this.boards.get(node)!,
-          onFatal: (error) => {
-            throw error;
-          },
+          onFatal: rethrow,
         });
         return [node, sequencer];
       }),

@@ -12,7 +12,7 @@ import {
   SenderRole,
 } from '@kvstore/contract';
 import { logIndex, type NodeId, nodeId, term } from '@kvstore/std';
-import { framesOf, VirtualTime } from '@kvstore/testing';
+import { framesOf, rethrow, VirtualTime } from '@kvstore/testing';
 import type { Sequencer } from '../sequencer.ts';
 import { CLUSTER, makeSequencer, subjects } from '../sequencer.test-support.ts';
 
@@ -49,9 +49,7 @@ async function startNode(node: NodeId, hasStorage: boolean, tailBytesMax: number
     timers: time,
     config: { tickMs: 100, tailBytesMax },
     ...(hasStorage && { storageLanes: { local: into(own), remote: into(far), gateway: node } }),
-    onFatal: (error) => {
-      throw error;
-    },
+    onFatal: rethrow,
   });
   sequencers.push(sequencer);
   await sequencer.start(CLUSTER);

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { deflateSync, gzipSync } from 'node:zlib';
 import { Client, compressionAlgorithms, credentials } from '@grpc/grpc-js';
+import { rethrow } from '@kvstore/testing';
 import { FrameType, SettingId } from '../http2/protocol.ts';
 import {
   frame,
@@ -28,9 +29,7 @@ beforeEach(async () => {
   server = new RpcServer({
     messageBytesMax: MESSAGE_BYTES_MAX,
     bufferedBytesMax: MIB,
-    onError: (error) => {
-      throw error;
-    },
+    onError: rethrow,
   });
   server.unary('/test.Test/Echo', (bytes, call) => call.respond(bytes));
   server.unary('/test.Test/Size', (bytes, call) => {

@@ -2,14 +2,14 @@
  * Compares walks with a list of all writes, on the real engine. The limits of the engine and of the
  * cache are tiny, so that every seed merges, drops history, and evicts.
  */
-import { lsmConfig, LsmStore } from '@kvstore/lsm';
+import { lsmConfig, type LsmStore } from '@kvstore/lsm';
 import { decodeUtf8, encodeUtf8, logTimeMs, revision } from '@kvstore/std';
 import {
   amount,
   type Dice,
   forSeeds,
-  ManualTimers,
   MemoryEngineFiles,
+  openMemoryStore,
   positionAt,
 } from '@kvstore/testing';
 import { encodeBareRecord } from '../records/bare-record.ts';
@@ -57,21 +57,15 @@ interface Read {
 class ReadFailure extends Error {}
 
 function openEngine(files: MemoryEngineFiles): Promise<LsmStore> {
-  return LsmStore.open({
+  return openMemoryStore({
     files,
-    setsAside: false,
     config: lsmConfig({
       blockBytes: 512,
       segmentBytes: 8_192,
       levelZeroSegments: 2,
       valueThreshold: 128,
     }),
-    timers: new ManualTimers(),
-    label: 'test',
     keys: KEY_RULES,
-    onFatal(error) {
-      throw error;
-    },
   });
 }
 

@@ -20,7 +20,14 @@ import {
   term,
   type Timers,
 } from '@kvstore/std';
-import { changes, eventually, MemoryOrderedStore, realClock, realTimers } from '@kvstore/testing';
+import {
+  changes,
+  eventually,
+  MemoryOrderedStore,
+  realClock,
+  realTimers,
+  rethrow,
+} from '@kvstore/testing';
 import type { QueryAnswer, QueryOptions } from '../kv-cluster.ts';
 import type { ChangeSource, NextChanges } from './change-source.ts';
 import { WatchHub } from './watch-hub.ts';
@@ -201,9 +208,7 @@ function hubOver(source: ChangeSource, timers: Timers = realTimers): WatchHub {
     clock: realClock,
     timers,
     random: new SeededRandom(1),
-    onFatal: (error) => {
-      throw error;
-    },
+    onFatal: rethrow,
   });
   return hub;
 }
