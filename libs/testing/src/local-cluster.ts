@@ -2,6 +2,7 @@
  * A cluster in one process over the memory bus: real sequencers, replicas and clients, with stores
  * that survive the crash of a member. For tests of the whole path that need no files or processes.
  */
+import { deepStrictEqual } from 'node:assert';
 import { MemoryBus, type Delivery } from '@kvstore/bus';
 import { ClusterClient } from '@kvstore/cluster-client';
 import {
@@ -258,6 +259,12 @@ export class LocalCluster {
     for (const client of this.#clients) client.stop();
     for (const node of Array.from(this.#members.keys())) await this.stop(node);
     await Promise.all([this.lanes.data.close(), this.lanes.control.close()]);
+  }
+
+  /** Stops everything, and throws if any part has failed. */
+  async end(): Promise<void> {
+    await this.stopAll();
+    deepStrictEqual(this.failures, []);
   }
 }
 

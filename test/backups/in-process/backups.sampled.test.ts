@@ -69,8 +69,7 @@ beforeEach(async () => {
   expect(await client.untilHighestLevel(10_000)).toBeUndefined();
 });
 afterEach(async () => {
-  await cluster.stopAll();
-  expect(cluster.failures).toEqual([]);
+  await cluster.end();
   directory.remove();
 });
 

@@ -18,10 +18,7 @@ beforeEach(async () => {
   clients = [cluster.client(one), cluster.client(other)];
   await eventually('ready', () => clients.every((client) => client.notReadyReason === undefined));
 });
-afterEach(async () => {
-  await cluster.stopAll();
-  expect(cluster.failures).toEqual([]);
-});
+afterEach(() => cluster.end());
 
 const revisions = (): readonly (number | undefined)[] =>
   cluster.nodes.map((node) => cluster.member(node).replica.status().revision);

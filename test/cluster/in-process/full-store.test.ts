@@ -46,10 +46,7 @@ beforeEach(async () => {
   expect(await answerTo(put('old', 'x'))).toBe('admitted');
   expect(await answerTo(COMPACT)).toBe('admitted');
 });
-afterEach(async () => {
-  await cluster.stopAll();
-  expect(cluster.failures).toEqual([]);
-});
+afterEach(() => cluster.end());
 
 async function readyClient(): Promise<ClusterClient> {
   const started = cluster.client();

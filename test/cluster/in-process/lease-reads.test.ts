@@ -17,10 +17,7 @@ describe('a read by the lease of a leader', () => {
     }
   });
 
-  afterAll(async () => {
-    await cluster.stopAll();
-    expect(cluster.failures).toEqual([]);
-  });
+  afterAll(() => cluster.end());
 
   /** Writes a new value by one gateway, and reads it by another. */
   async function writeAndRead(writer: NodeId, reader: NodeId, value: string): Promise<void> {

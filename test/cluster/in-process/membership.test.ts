@@ -50,10 +50,7 @@ beforeEach(async () => {
   client = cluster.client();
   await eventually('the cluster serves', () => client.notReadyReason === undefined);
 });
-afterEach(async () => {
-  await cluster.stopAll();
-  expect(cluster.failures).toEqual([]);
-});
+afterEach(() => cluster.end());
 
 const ask = (request: MemberRequest, timeoutMs = WAIT_MS): Promise<MemberList | Failure> =>
   client.admin.members(request, timeoutMs);

@@ -53,10 +53,7 @@ describe('one member', () => {
     client = cluster.client();
     await eventually('ready', () => client.notReadyReason === undefined);
   });
-  afterEach(async () => {
-    await cluster.stopAll();
-    expect(cluster.failures).toEqual([]);
-  });
+  afterEach(() => cluster.end());
 
   test('a write is read back, overwritten, and deleted, with versions and revisions', async () => {
     expect(await decided(client, put('a', 'one'))).toMatchObject({
@@ -236,8 +233,7 @@ describe('a lossy bus', () => {
     }
     expect([...versions.values()]).toEqual(Array.from({ length: 10 }, () => 30));
     expect(cluster.member(cluster.nodes[0]!).replica.pullCount).toBeGreaterThan(0);
-    await cluster.stopAll();
-    expect(cluster.failures).toEqual([]);
+    await cluster.end();
   });
 });
 
@@ -250,8 +246,7 @@ test('a gateway becomes ready also when every outcome takes longer than its retr
   await cluster.startAll();
   const client = cluster.client();
   await eventually('ready', () => client.notReadyReason === undefined);
-  await cluster.stopAll();
-  expect(cluster.failures).toEqual([]);
+  await cluster.end();
 });
 
 test('the same batch of the same session applies nothing twice, also after a restart', async () => {
@@ -272,8 +267,7 @@ test('the same batch of the same session applies nothing twice, also after a res
   expect(await gateway.decide(session, 1, put('a', 'one'))).toEqual(first);
   const second = await gateway.decide(session, 2, put('a', 'two'));
   expect(second).toMatchObject({ kind: 'put', version: 2 });
-  await cluster.stopAll();
-  expect(cluster.failures).toEqual([]);
+  await cluster.end();
 });
 
 describe('three members', () => {
@@ -300,8 +294,7 @@ describe('three members', () => {
         (each) => each.appliedIndex === applied[0]!.appliedIndex && each.revision === 100,
       );
     });
-    await cluster.stopAll();
-    expect(cluster.failures).toEqual([]);
+    await cluster.end();
   });
 
   test('a member that starts late gets the log from the first entry of a leader that has restarted', async () => {
@@ -323,7 +316,6 @@ describe('three members', () => {
       'caught up',
       () => lastIndex(late) > written && lastIndex(late) === lastIndex(first),
     );
-    await cluster.stopAll();
-    expect(cluster.failures).toEqual([]);
+    await cluster.end();
   });
 });

@@ -38,10 +38,7 @@ beforeAll(async () => {
   client = cluster.client(cluster.leader);
   await eventually('ready', () => client.notReadyReason === undefined);
 });
-afterAll(async () => {
-  await cluster.stopAll();
-  expect(cluster.failures).toEqual([]);
-});
+afterAll(() => cluster.end());
 
 const requests = {
   put: (key: string) => client.write(put(key, VALUE), 60_000),

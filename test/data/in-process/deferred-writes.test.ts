@@ -8,10 +8,7 @@ import { lastingStores } from '../../support/clusters/lasting-stores.ts';
 
 const TIMEOUT_MS = 60_000;
 const cluster = new LocalCluster({ members: 1, openStores: lastingStores() });
-afterAll(async () => {
-  await cluster.stopAll();
-  expect(cluster.failures).toEqual([]);
-});
+afterAll(() => cluster.end());
 
 test('deferred writes are applied once and in order, and a write of another key overtakes them', async () => {
   await cluster.startAll();

@@ -25,10 +25,7 @@ beforeAll(async () => {
   );
   definitions = new Definitions(clients[0], 'test');
 });
-afterAll(async () => {
-  await cluster.stopAll();
-  expect(cluster.failures).toEqual([]);
-});
+afterAll(() => cluster.end());
 
 async function add(namespace: string, isUnique: boolean): Promise<void> {
   const body = encodeIndexSpec({

@@ -36,10 +36,7 @@ beforeEach(async () => {
   client = cluster.client();
   await eventually('ready', () => client.notReadyReason === undefined);
 });
-afterEach(async () => {
-  await cluster.stopAll();
-  expect(cluster.failures).toEqual([]);
-});
+afterEach(() => cluster.end());
 
 async function write(request: WriteRequest): Promise<Outcome> {
   const result = await client.write(request, 30_000);

@@ -19,10 +19,7 @@ beforeEach(async () => {
   client = cluster.client();
   await eventually('ready', () => client.notReadyReason === undefined);
 });
-afterEach(async () => {
-  await cluster.stopAll();
-  expect(cluster.failures).toEqual([]);
-});
+afterEach(() => cluster.end());
 
 function answered<Asked extends Query>(answer: QueryAnswer<Asked>): ResultOf<Asked> {
   if (answer.kind === 'failure') throw new Error(`${answer.code}: ${answer.detail}`);
@@ -170,6 +167,5 @@ test('over a bus that drops and duplicates messages, a listing has all that was 
     }
   }
   await writers.stop();
-  await faulty.stopAll();
-  expect(faulty.failures).toEqual([]);
+  await faulty.end();
 });

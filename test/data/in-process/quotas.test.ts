@@ -27,10 +27,7 @@ beforeAll(async () => {
   await eventually('the level has risen', () => clients.every((each) => each.featureLevel >= 9));
   definitions = new Definitions(clients[0]!, 'test');
 });
-afterAll(async () => {
-  await cluster.stopAll();
-  expect(cluster.failures).toEqual([]);
-});
+afterAll(() => cluster.end());
 
 async function limit(namespace: string, bytes: number): Promise<void> {
   const limits = encodeQuotaLimits({ keys: undefined, bytes });

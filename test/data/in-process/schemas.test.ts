@@ -31,8 +31,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await Promise.all(gates.map((gate) => gate.close()));
-  await cluster.stopAll();
-  expect(cluster.failures).toEqual([]);
+  await cluster.end();
 });
 
 /** From now on the only valid value is `version`. */

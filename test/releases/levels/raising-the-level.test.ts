@@ -16,10 +16,7 @@ beforeEach(() => {
   const delivery: Delivery = (subject, deliver) => (isLost(subject) ? undefined : deliver());
   cluster = new LocalCluster({ members: 3, openStores: lastingStores(), delivery });
 });
-afterEach(async () => {
-  await cluster.stopAll();
-  expect(cluster.failures).toEqual([]);
-});
+afterEach(() => cluster.end());
 
 const levels = (): readonly (number | undefined)[] =>
   cluster.nodes.map((node) => cluster.member(node).replica.status().featureLevel);

@@ -36,10 +36,7 @@ beforeEach(async () => {
   await write(30);
   await eventually('all have applied the writes', areEqual);
 });
-afterEach(async () => {
-  await cluster.stopAll();
-  expect(cluster.failures).toEqual([]);
-});
+afterEach(() => cluster.end());
 
 async function write(count: number): Promise<void> {
   for (let i = 0; i < count; i++) {

@@ -61,8 +61,7 @@ test('a retry with the same session and batch applies nothing twice after a kill
     if (batchNo % 40 !== 0) continue;
     const next = join(directory.path, `run-${batchNo}`);
     cpSync(root, next, { recursive: true });
-    await cluster.stopAll();
-    expect(cluster.failures).toEqual([]);
+    await cluster.end();
     root = next;
     cluster = await startOn(root);
     gateway = new RawGateway(cluster);
@@ -73,7 +72,6 @@ test('a retry with the same session and batch applies nothing twice after a kill
     expect(cluster.member(cluster.nodes[0]!).replica.status().revision).toBe(batchNo);
   }
   expect(cluster.member(cluster.nodes[0]!).replica.status().segments).toBeGreaterThan(0);
-  await cluster.stopAll();
-  expect(cluster.failures).toEqual([]);
+  await cluster.end();
   directory.remove();
 });

@@ -31,10 +31,7 @@ const cluster = new LocalCluster({
     store: await openMemoryStore({ timers: realTimers, keys: KEY_RULES, onFatal }),
   }),
 });
-afterAll(async () => {
-  await cluster.stopAll();
-  expect(cluster.failures).toEqual([]);
-});
+afterAll(() => cluster.end());
 
 function put(n: number, lease: bigint): NestedOperation {
   const flags = { keepsValue: false, keepsLease: false, withPrevious: false };

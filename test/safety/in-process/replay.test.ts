@@ -79,6 +79,5 @@ test('a log that holds many memtables is replayed with no more live memtables th
     const found = await client.get(get(`key-${i}`), 5_000);
     expect(found.kind).toBe('found');
   }
-  await cluster.stopAll();
-  expect(cluster.failures).toEqual([]);
+  await cluster.end();
 });

@@ -47,10 +47,7 @@ beforeEach(() => {
   delivery = (_, deliver) => deliver();
   written = 0;
 });
-afterEach(async () => {
-  await cluster.stopAll();
-  expect(cluster.failures).toEqual([]);
-});
+afterEach(() => cluster.end());
 
 type OpenStore = (
   node: NodeId,
