@@ -8,11 +8,12 @@ import { type OperationName, operationNames } from '@kvstore/api';
 import { type AuditEvent, openAuditLog } from '@kvstore/audit';
 import { KvClient } from '@kvstore/client';
 import { DEFINITION_KINDS } from '@kvstore/features/apply';
-import { anchorStore, encodeDocument, RequestAudit, type User } from '@kvstore/service';
+import { anchorStore, RequestAudit, type User } from '@kvstore/service';
 import { eventually } from '@kvstore/testing';
 import { createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { storeRules } from '../../test-support/access-rules.ts';
 import { EtcdHarness } from '../../test-support/etcd-harness.ts';
 import { JsonStream } from '../../test-support/etcd-stream.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
@@ -66,10 +67,7 @@ async function setRules(...more: readonly User[]): Promise<void> {
     { name: 'ann', permissions: ['kvstore:*:own/*'] },
   ];
   const users = roles.map(({ name }) => ({ username: name, roles: [name], ...LOGIN }));
-  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
-  const document = encodeDocument({ roles, users: [...users, ...more] });
-  const replaces = gateway.access.revision;
-  await gateway.client.write({ kind: 'set-access', ...write, replaces, document }, 60_000);
+  await storeRules(gateway, { roles, users: [...users, ...more] });
 }
 
 async function stop(): Promise<void> {

@@ -3,7 +3,8 @@ import 'reflect-metadata';
 import { failure, type Failure } from '@kvstore/contract';
 import { decodeJson, streamOf } from '@kvstore/api';
 import { MetricRegistry } from '@kvstore/metrics';
-import { encodeDocument, JSON_FORMAT, KvApi, Stores, Watches } from '@kvstore/service';
+import { JSON_FORMAT, KvApi, Stores, Watches } from '@kvstore/service';
+import { storeRules } from '../../test-support/access-rules.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
@@ -17,9 +18,7 @@ beforeAll(async () => {
   await gateway.start({}, [], authenticator);
   const roles = [{ name: 'admin', permissions: ['kvstore:*', 'cluster:*'] }];
   const users = [{ username: 'ann', roles: ['admin'], auth_method: 'ldap' as const }];
-  const document = encodeDocument({ roles, users });
-  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
-  await gateway.client.write({ kind: 'set-access', ...write, replaces: 0, document }, 1_000);
+  await storeRules(gateway, { roles, users });
 });
 afterEach(() => jest.restoreAllMocks());
 afterAll(() => gateway.close());

@@ -8,11 +8,12 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { Shutdown } from '@kvstore/lifecycle';
-import { encodeDocument, type Authenticator, openAuthenticator } from '@kvstore/service';
+import { type Authenticator, openAuthenticator } from '@kvstore/service';
 import { SignJWT } from 'jose';
 import { Client } from 'ldapts';
 import { GROUPS, hasSlapd, PEOPLE, startSlapd } from '../../../../test/support/peers/slapd.ts';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { storeRules } from '../../test-support/access-rules.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 
 type Settings = Partial<Parameters<typeof openAuthenticator>[0]>;
@@ -57,9 +58,7 @@ async function start(settings: Settings): Promise<Authenticator> {
   const authenticator = await openGate(settings);
   await gateway.start({}, [], authenticator);
   stops.push(() => gateway.close());
-  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
-  const document = encodeDocument({ roles: ROLES, users: [] });
-  await gateway.client.write({ kind: 'set-access', ...write, replaces: 0, document }, 60_000);
+  await storeRules(gateway, { roles: ROLES, users: [] });
   return authenticator;
 }
 

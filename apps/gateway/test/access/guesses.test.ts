@@ -4,11 +4,11 @@ import { request as requestPlain } from 'node:http';
 import { request as requestSecure } from 'node:https';
 import { PasswordChecks } from '@kvstore/identity';
 import { Shutdown } from '@kvstore/lifecycle';
-import { encodeDocument } from '@kvstore/service';
 import { needsLinux } from '@kvstore/testing';
 import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { GatewayTls } from '../../src/tls/gateway-tls.ts';
+import { storeRules } from '../../test-support/access-rules.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
@@ -28,9 +28,7 @@ async function start(): Promise<void> {
   await gateway.start({}, [], userAuthenticator(gateway, { password }));
   const roles = [{ name: 'admin', permissions: ['kvstore:*', 'cluster:*'] }];
   const ann = { username: 'ann', roles: ['admin'], auth_method: 'password' } as const;
-  const document = encodeDocument({ roles, users: [{ ...ann, password_hash: 'right' }] });
-  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
-  await gateway.client.write({ kind: 'set-access', ...write, replaces: 0, document }, 1_000);
+  await storeRules(gateway, { roles, users: [{ ...ann, password_hash: 'right' }] });
 }
 
 function ask(localAddress: string, path: string, password: string, ca?: Buffer) {

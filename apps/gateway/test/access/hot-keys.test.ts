@@ -1,6 +1,6 @@
 import 'reflect-metadata';
 import { KvClient } from '@kvstore/client';
-import { encodeDocument, type User } from '@kvstore/service';
+import { storeRules, usersOf } from '../../test-support/access-rules.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
@@ -12,15 +12,7 @@ const roles = [
 
 beforeAll(async () => {
   await gateway.start({}, [], userAuthenticator(gateway));
-  const users = roles.map(({ name }): User => ({
-    username: name,
-    roles: [name],
-    auth_method: 'password',
-    password_hash: 'pw',
-  }));
-  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
-  const document = encodeDocument({ roles, users });
-  await gateway.client.write({ kind: 'set-access', ...write, replaces: 0, document }, 1_000);
+  await storeRules(gateway, { roles, users: usersOf(roles) });
 });
 afterAll(() => gateway.close());
 

@@ -2,8 +2,8 @@
 import 'reflect-metadata';
 import { indexRange, KvClient, type ExactMatch } from '@kvstore/client';
 import { z } from 'zod';
-import { encodeDocument, type User } from '@kvstore/service';
 import { forSeeds } from '@kvstore/testing';
+import { storeRules, usersOf } from '../../test-support/access-rules.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
@@ -35,12 +35,7 @@ async function keysOf(entries: AsyncIterable<{ readonly key: string }>): Promise
 beforeAll(async () => {
   await gateway.start({}, [], userAuthenticator(gateway));
   const roles = Object.entries(ROLES).map(([name, permissions]) => ({ name, permissions }));
-  const users = roles.map(({ name }): User => {
-    return { username: name, roles: [name], auth_method: 'password', password_hash: 'pw' };
-  });
-  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
-  const document = encodeDocument({ roles, users });
-  await gateway.client.write({ kind: 'set-access', ...write, replaces: 0, document }, 1_000);
+  await storeRules(gateway, { roles, users: usersOf(roles) });
   const admin = as('admin');
   await admin.put('u/secret', { mail: 'a', age: 1 });
   await admin.put('u/own/1', { mail: 'b' });

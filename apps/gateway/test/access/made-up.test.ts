@@ -1,8 +1,9 @@
 /** A client cannot reach the keys of other users by forging request values. */
 import 'reflect-metadata';
 import { KvClient, type KvError } from '@kvstore/client';
-import { encodeCursor, encodeDocument } from '@kvstore/service';
+import { encodeCursor } from '@kvstore/service';
 import { ByteWriter } from '@kvstore/std';
+import { storeRules, usersOf } from '../../test-support/access-rules.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
@@ -25,15 +26,7 @@ beforeAll(async () => {
     { name: 'ann', permissions: ['kvstore:*', 'cluster:*'] },
     { name: 'bob', permissions: ['kvstore:*:b/*'] },
   ];
-  const users = roles.map(({ name }) => ({
-    username: name,
-    roles: [name],
-    auth_method: 'password' as const,
-    password_hash: 'pw',
-  }));
-  const document = encodeDocument({ roles, users });
-  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
-  await gateway.client.write({ kind: 'set-access', ...write, replaces: 0, document }, 1_000);
+  await storeRules(gateway, { roles, users: usersOf(roles) });
   for (const key of ['a/1', 'b/1', 'c/1']) await as('ann').put(key, 'v');
 });
 afterAll(() => gateway.close());

@@ -2,7 +2,8 @@
 import 'reflect-metadata';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { encodeDocument, GatewayAuthenticator, loginsOf, type Verifiers } from '@kvstore/service';
+import { GatewayAuthenticator, loginsOf, type Verifiers } from '@kvstore/service';
+import { storeRules } from '../../test-support/access-rules.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 
 const MiB = 2 ** 20;
@@ -40,9 +41,7 @@ beforeAll(async () => {
     [],
     new GatewayAuthenticator({ access: gateway.access, verifiers, logins }),
   );
-  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
-  const document = encodeDocument({ roles: [MEMBER], users: [] });
-  await gateway.client.write({ kind: 'set-access', ...write, replaces: 0, document }, 60_000);
+  await storeRules(gateway, { roles: [MEMBER], users: [] });
 });
 afterAll(() => gateway.close());
 

@@ -6,9 +6,10 @@ import 'reflect-metadata';
 import { Metadata, type ServiceError } from '@grpc/grpc-js';
 import { type OperationName, operationNames } from '@kvstore/api';
 import { KvClient, KvError } from '@kvstore/client';
-import { encodeDocument, type Role, type User } from '@kvstore/service';
+import type { Role, User } from '@kvstore/service';
 import { buildSchema } from 'graphql';
 import { SCHEMA } from '../../src/graphql/schema.ts';
+import { passwordUser, storeRules } from '../../test-support/access-rules.ts';
 import { errorDetails, GrpcTestClient } from '../../test-support/grpc-client.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { ask } from '../../test-support/graphql-client.ts';
@@ -68,18 +69,10 @@ beforeAll(async () => {
   grpc = new GrpcTestClient(gateway.gateway.grpcPort);
   const users = cases.map(({ name, namespaces }): User => {
     const limits = namespaces === undefined ? {} : { namespaces };
-    return {
-      username: name,
-      roles: [name],
-      auth_method: 'password',
-      password_hash: 'pw',
-      ...limits,
-    };
+    return { ...passwordUser(name, name), ...limits };
   });
   const roles = cases.map(({ name, permissions }) => ({ name, permissions }));
-  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
-  const document = encodeDocument({ roles, users });
-  await gateway.client.write({ kind: 'set-access', ...write, replaces: 0, document }, 1_000);
+  await storeRules(gateway, { roles, users });
 });
 afterAll(async () => {
   grpc.close();

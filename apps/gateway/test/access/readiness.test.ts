@@ -1,6 +1,6 @@
 /** `/readyz?verbose` names the members, so it is protected like the cluster status. */
 import 'reflect-metadata';
-import { encodeDocument } from '@kvstore/service';
+import { storeRules, usersOf } from '../../test-support/access-rules.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
@@ -11,15 +11,7 @@ beforeAll(async () => {
     { name: 'reader', permissions: ['cluster:read'] },
     { name: 'app', permissions: ['kvstore:*'] },
   ];
-  const users = roles.map(({ name }) => ({
-    username: name,
-    roles: [name],
-    auth_method: 'password' as const,
-    password_hash: 'pw',
-  }));
-  const document = encodeDocument({ roles, users });
-  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
-  await gateway.client.write({ kind: 'set-access', ...write, replaces: 0, document }, 1_000);
+  await storeRules(gateway, { roles, users: usersOf(roles) });
 });
 afterAll(() => gateway.close());
 

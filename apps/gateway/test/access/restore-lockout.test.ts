@@ -3,13 +3,13 @@ import 'reflect-metadata';
 import { KvClient } from '@kvstore/client';
 import type { BackupReport } from '@kvstore/contract';
 import {
-  encodeDocument,
   GatewayAuthenticator,
   type LoginConfig,
   loginsOf,
   TokenAuthenticator,
   type User,
 } from '@kvstore/service';
+import { storeRules } from '../../test-support/access-rules.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 
 const TOKEN = 'the-token-of-the-store';
@@ -50,9 +50,7 @@ async function restore(user: User, headers: Readonly<Record<string, string>> = {
   });
   const { ticket = '' } = (await kv.call('Restore', {})).restore ?? {};
   const roles = [{ name: 'admin', permissions: ['cluster:*'] }];
-  const document = encodeDocument({ roles, users: [user] });
-  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
-  await client.write({ kind: 'set-access', ...write, replaces: 0, document }, 1_000);
+  await storeRules(gateway, { roles, users: [user] });
   const report = (await client.backups({ kind: 'list' }, 1_000)) as BackupReport;
   backups.mockResolvedValue({ ...report, restore: { ...report.restore!, settings: SETTINGS } });
   const ended = (await kv.call('BackupList', { restore_ticket: ticket })).backups?.restore;

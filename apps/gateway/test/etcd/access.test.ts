@@ -3,8 +3,9 @@ import { once } from 'node:events';
 import { Definitions } from '@kvstore/cluster-client';
 import { EtcdTokens } from '@kvstore/features/etcd/api';
 import { encodeQuotaLimits, quotaId } from '@kvstore/features/quotas/apply';
-import { encodeDocument, parseCredentials, type User } from '@kvstore/service';
+import { parseCredentials, type User } from '@kvstore/service';
 import { eventually } from '@kvstore/testing';
+import { storeRules, usersOf } from '../../test-support/access-rules.ts';
 import { EtcdClient } from '../../test-support/etcd-client.ts';
 import { EtcdHarness } from '../../test-support/etcd-harness.ts';
 import { JsonStream } from '../../test-support/etcd-stream.ts';
@@ -40,19 +41,11 @@ const all = (folder: string) => ({ key: btoa(`${folder}/`), range_end: btoa(`${f
 const login = (name: string) => etcd.call('Authenticate', { name, password });
 
 async function setRules(ofAnn: Partial<User> = {}): Promise<void> {
-  const users = ROLES.map(({ name }): User => ({
-    username: name,
-    roles: [name],
-    auth_method: 'password',
-    password_hash: password,
-    ...(name === 'ann' && ofAnn),
+  const users = usersOf(ROLES, password).map((user) => ({
+    ...user,
+    ...(user.username === 'ann' && ofAnn),
   }));
-  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
-  const rules = {
-    replaces: harness.access.revision,
-    document: encodeDocument({ roles: ROLES, users }),
-  };
-  await harness.client.write({ kind: 'set-access', ...write, ...rules }, 60_000);
+  await storeRules(harness, { roles: ROLES, users });
 }
 
 beforeAll(async () => {

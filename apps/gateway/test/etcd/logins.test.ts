@@ -9,7 +9,6 @@ import { EtcdTokens } from '@kvstore/features/etcd/api';
 import { Shutdown } from '@kvstore/lifecycle';
 import {
   type Authenticator,
-  encodeDocument,
   openAuthenticator,
   parseCredentials,
   type LdapSessions,
@@ -24,6 +23,7 @@ import {
   startSlapd,
 } from '../../../../test/support/peers/slapd.ts';
 import { directoryForEachTest } from '../../../../test/support/test-directory.ts';
+import { storeRules } from '../../test-support/access-rules.ts';
 import { EtcdClient } from '../../test-support/etcd-client.ts';
 import { EtcdHarness } from '../../test-support/etcd-harness.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
@@ -73,9 +73,7 @@ async function start(auth_method: 'jwt' | 'ldap', settings: Settings): Promise<v
     () => shutdown.run('test', 0),
   );
   const users = [{ username: 'root', roles: ['admin'], auth_method }];
-  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
-  const document = encodeDocument({ roles: ROLES, users });
-  await client.write({ kind: 'set-access', ...write, replaces: 0, document }, 60_000);
+  await storeRules(gateway, { roles: ROLES, users });
 }
 
 /** The results of a Put within the role `app`, and of one outside it. */

@@ -10,13 +10,14 @@ import type { AuditLog } from '@kvstore/audit';
 import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import { PasswordChecks } from '@kvstore/identity';
 import { Shutdown } from '@kvstore/lifecycle';
-import { encodeDocument, RequestAudit, RequestLog, RequestMonitor } from '@kvstore/service';
+import { RequestAudit, RequestLog, RequestMonitor } from '@kvstore/service';
 import { eventually, needsLinux } from '@kvstore/testing';
 import { WebSocket } from 'ws';
 import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { TrustedProxies } from '../../src/proxy/trusted-proxies.ts';
 import { GatewayTls } from '../../src/tls/gateway-tls.ts';
+import { storeRules } from '../../test-support/access-rules.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { loadProto } from '../../test-support/service-definition.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
@@ -66,7 +67,7 @@ async function start(proxies: TrustedProxies | undefined, hasTls = false): Promi
   await gateway.start({}, [], userAuthenticator(gateway, { password: checks.check.bind(checks) }));
   stops.push(() => gateway.close());
   const roles = ['admin'];
-  const document = encodeDocument({
+  await storeRules(gateway, {
     roles: [{ name: 'admin', permissions: ['kvstore:*', 'cluster:*'] }],
     users: [
       { username: ANN, roles, auth_method: 'certificate' },
@@ -74,8 +75,6 @@ async function start(proxies: TrustedProxies | undefined, hasTls = false): Promi
       { username: 'bob', roles, auth_method: 'password', password_hash: 'right' },
     ],
   });
-  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
-  await gateway.client.write({ kind: 'set-access', ...write, replaces: 0, document }, 60_000);
 }
 
 /** Every peer has a certificate for `ROOT`. */

@@ -2,8 +2,8 @@
 import 'reflect-metadata';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { KvClient, type View, type ViewSnapshot } from '@kvstore/client';
-import { encodeDocument, type User } from '@kvstore/service';
 import { eventually } from '@kvstore/testing';
+import { storeRules, usersOf } from '../../test-support/access-rules.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
@@ -64,18 +64,8 @@ describe.each(['page', 'program'])('after another person has logged in to a %s',
       name,
       permissions: [`kvstore:*:${name}/*`, 'kvstore:*:all/*'],
     }));
-    const users = names.map((username): User => ({
-      username,
-      roles: [username],
-      auth_method: 'password',
-      password_hash: 'secret',
-    }));
-    const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
-    const document = encodeDocument({ roles, users });
-    await gateway.client.write(
-      { kind: 'set-access', ...write, replaces: gateway.access.revision, document },
-      1_000,
-    );
+    const users = usersOf(roles, 'secret');
+    await storeRules(gateway, { roles, users });
   });
   beforeEach(() => {
     person = 'ann';

@@ -4,6 +4,7 @@ import { decodeJson, streamOf } from '@kvstore/api';
 import { failure } from '@kvstore/contract';
 import { encodeDocument, JSON_FORMAT, type Sender } from '@kvstore/service';
 import { eventually } from '@kvstore/testing';
+import { passwordUser } from '../../test-support/access-rules.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 import { openWatches } from '../../test-support/watch-client.ts';
@@ -71,14 +72,7 @@ function betweenPages(action: () => Promise<unknown>): void {
 async function allowAnn(permissions: readonly string[]): Promise<void> {
   const rules = {
     roles: [{ name: 'app', permissions }],
-    users: [
-      {
-        username: 'ann',
-        roles: ['app'],
-        auth_method: 'password' as const,
-        password_hash: 'secret',
-      },
-    ],
+    users: [passwordUser('ann', 'app', 'secret')],
   };
   const command = {
     kind: 'set-access',

@@ -3,9 +3,10 @@ import 'reflect-metadata';
 import { KvClient } from '@kvstore/client';
 import type { Watch } from '@kvstore/cluster-client';
 import { type Failure, failure } from '@kvstore/contract';
-import { encodeDocument, type User } from '@kvstore/service';
+import type { User } from '@kvstore/service';
 import { amount, eventually, forSeeds, longTest } from '@kvstore/testing';
 import { z } from 'zod';
+import { passwordUser, storeRules } from '../../test-support/access-rules.ts';
 import { Detour } from '../../test-support/detour.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
@@ -236,18 +237,8 @@ longTest()(
 // This test comes last, because the gateway keeps its rules when the store is cleared.
 test('a live query has the permissions of its index query, for as long as it is open', async () => {
   const allowAnn = (permissions: readonly string[]) => {
-    const ann: User = {
-      username: 'ann',
-      roles: ['app'],
-      auth_method: 'password',
-      password_hash: 'secret',
-    };
-    const document = encodeDocument({ roles: [{ name: 'app', permissions }], users: [ann] });
-    const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
-    return gateway.client.write(
-      { kind: 'set-access', ...write, replaces: gateway.access.revision, document },
-      1_000,
-    );
+    const ann: User = passwordUser('ann', 'app', 'secret');
+    return storeRules(gateway, { roles: [{ name: 'app', permissions }], users: [ann] });
   };
   const { revision: from } = await kv.put('c/bob/1', { owner: 'ann' });
   for (const key of ['c/bob/2', 'c/ann/1']) await kv.put(key, { owner: 'ann' });

@@ -1,9 +1,10 @@
 /** A user with a limit of one watch, whose lost connection still counts at the gateway. */
 import 'reflect-metadata';
 import { KvClient } from '@kvstore/client';
-import { encodeDocument, type User } from '@kvstore/service';
+import type { User } from '@kvstore/service';
 import { eventually } from '@kvstore/testing';
 import { WebSocket } from 'ws';
+import { passwordUser, storeRules } from '../../test-support/access-rules.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
@@ -25,19 +26,11 @@ class LingeringSocket extends WebSocket {
 
 beforeAll(async () => {
   await gateway.start({}, [], userAuthenticator(gateway));
-  const ann: User = {
-    username: 'ann',
-    roles: ['app'],
-    auth_method: 'password',
-    password_hash: 'secret',
-    watches: 1,
-  };
-  const document = encodeDocument({
+  const ann: User = { ...passwordUser('ann', 'app', 'secret'), watches: 1 };
+  await storeRules(gateway, {
     roles: [{ name: 'app', permissions: ['kvstore:*'] }],
     users: [ann],
   });
-  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
-  await gateway.client.write({ kind: 'set-access', ...write, replaces: 0, document }, 1_000);
 });
 afterAll(async () => {
   for (const socket of sockets) socket.terminate();

@@ -1,9 +1,9 @@
 /** Subscribers share the execution of a change, and nothing else. */
 import 'reflect-metadata';
 import { KvClient } from '@kvstore/client';
-import { encodeDocument, type User } from '@kvstore/service';
 import { createClient as sseClient } from 'graphql-sse';
 import { createClient as socketClient } from 'graphql-ws';
+import { storeRules, usersOf } from '../../../test-support/access-rules.ts';
 import { GatewayHarness, problemOf } from '../../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../../test-support/user-authenticator.ts';
 import { ValueRoom } from '../value-room.ts';
@@ -20,12 +20,7 @@ beforeAll(async () => {
     name,
     permissions: ['kvstore:*', 'cluster:*'],
   }));
-  const users = roles.map(({ name }): User => {
-    return { username: name, roles: [name], auth_method: 'password', password_hash: 'pw' };
-  });
-  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
-  const document = encodeDocument({ roles, users });
-  await gateway.client.write({ kind: 'set-access', ...write, replaces: 0, document }, 1_000);
+  await storeRules(gateway, { roles, users: usersOf(roles) });
   admin = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, {
     headers: headersOf('admin'),
     timeout: '60s',
