@@ -32,7 +32,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
   });
 
   test('the client writes, reads, watches and locks', async () => {
-    const rest = `http://127.0.0.1:${gateway.gateway.httpPort}`;
+    const rest = `http://${gateway.address}`;
     const { outputFiles } = await build({
       stdin: { contents: `export * from '@kvstore/client'`, resolveDir: root },
       bundle: true,

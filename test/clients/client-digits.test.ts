@@ -50,7 +50,7 @@ const run = promisify(execFile);
 const directory = directoryForAllTests();
 const python = pythonWith('dataclasses', 'http.client') ?? '';
 const gateway = new GatewayHarness();
-const address = () => `http://127.0.0.1:${gateway.gateway.httpPort}`;
+const address = () => `http://${gateway.address}`;
 let kv: KvClient;
 
 beforeAll(async () => {

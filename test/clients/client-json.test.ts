@@ -12,7 +12,7 @@ const DOCUMENT = `{"id":${ID},"n":1}`;
 
 const run = promisify(execFile);
 const gateway = new GatewayHarness();
-const address = () => `127.0.0.1:${gateway.gateway.httpPort}`;
+const address = () => gateway.address;
 let kv: KvClient;
 
 beforeAll(async () => {

@@ -17,7 +17,7 @@ beforeAll(() => gateway.start({}, [], userAuthenticator(gateway, logins)));
 afterAll(() => gateway.close());
 
 test('a user with a key prefix checks the health of the store, and keeps sessions', async () => {
-  const rest = `127.0.0.1:${gateway.gateway.httpPort}`;
+  const rest = gateway.address;
   await using admin = new KvClient(rest, { token: TOKEN, timeout: '1m' });
   await admin.call('RoleSet', { role: 'admin', permissions: ['cluster:*'] });
   await admin.call('UserSet', { username: 'admin', roles: ['admin'], password: PASSWORD });

@@ -5,16 +5,14 @@ import { promisify } from 'node:util';
 import { KvClient, type Lock } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { z } from 'zod';
-import { GatewayHarness } from '../../apps/gateway/test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../apps/gateway/test-support/gateway-harness.ts';
 import { root } from '../support/member.ts';
 
-const gateway = new GatewayHarness();
-const address = () => `127.0.0.1:${gateway.gateway.httpPort}`;
+const gateway = gatewayForAllTests();
+const address = () => gateway.address;
 let kv: KvClient;
 let warn: jest.SpyInstance;
 
-beforeAll(() => gateway.start());
-afterAll(() => gateway.close());
 beforeEach(() => {
   kv = new KvClient(address());
   warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined);

@@ -5,13 +5,10 @@ import { InjectKv, kvHealth, KvModule, kvToken } from '@kvstore/client/nest';
 import { Injectable, Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { Test } from '@nestjs/testing';
-import { GatewayHarness } from '../../apps/gateway/test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../apps/gateway/test-support/gateway-harness.ts';
 
-const gateway = new GatewayHarness();
-const address = () => `127.0.0.1:${gateway.gateway.httpPort}`;
-
-beforeAll(() => gateway.start());
-afterAll(() => gateway.close());
+const gateway = gatewayForAllTests();
+const address = () => gateway.address;
 
 @Injectable()
 class Carts {

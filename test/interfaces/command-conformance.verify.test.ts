@@ -6,7 +6,7 @@ import 'reflect-metadata';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { ErrorCode } from '@kvstore/contract';
-import { GatewayHarness } from '../../apps/gateway/test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../apps/gateway/test-support/gateway-harness.ts';
 import type { Fields, OperationCases } from '../../apps/gateway/test/conformance/case.ts';
 import { coveredOperations } from '../../apps/gateway/test/conformance/covered.ts';
 import {
@@ -17,16 +17,12 @@ import {
 import { play } from '../../apps/gateway/test/conformance/play.ts';
 import { CLI_MAIN } from '../support/command-line.ts';
 
-let gateway: GatewayHarness;
-beforeAll(async () => {
-  gateway = await new GatewayHarness().start();
-});
+const gateway = gatewayForAllTests();
 beforeEach(() => gateway.client.clear());
-afterAll(() => gateway.close());
 
 class CommandDriver implements Driver {
   async ask({ method }: OperationCases, request: Fields): Promise<Result> {
-    const address = `127.0.0.1:${gateway.gateway.httpPort}`;
+    const address = gateway.address;
     // The request goes through stdin, because it can be too large for a command line, or contain
     // bytes that one cannot.
     const words = ['call', method, '-', '--endpoints', address, '-o', 'json'];

@@ -1,5 +1,4 @@
 /** One store in the model, with the facts that the model tracks about it. */
-import { KvClient } from '@kvstore/client';
 import { QUOTA_KIND } from '@kvstore/features/quotas/apply';
 import { SCHEMA_KIND } from '@kvstore/features/schemas/apply';
 import { changesFrom } from '../../apps/cli/src/client/commands/mirror-export.ts';
@@ -92,10 +91,7 @@ export class ModelSite {
 
   /** The values that `mirror export` prints, in the form of `keys`. */
   async exported(from: number): Promise<string[]> {
-    const kv = new KvClient(`127.0.0.1:${this.region.harness.gateway.httpPort}`, {
-      timeout: '60s',
-      retry: false,
-    });
+    const kv = this.region.harness.connect({ retry: false });
     const lines = (await Array.fromAsync(changesFrom(kv, from))) as Partial<Shown>[];
     return lines.map(({ value = '' }) =>
       value.length < LARGE_BYTES ? value : `${value.length} bytes`,

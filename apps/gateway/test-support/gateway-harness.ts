@@ -3,6 +3,7 @@
  * to all responses.
  */
 import { connect } from 'node:net';
+import { KvClient } from '@kvstore/client';
 import { type RegionParts, RegionWorker } from '@kvstore/features/regions/api';
 import type { SinkWorker } from '@kvstore/features/feed/api';
 import { KvLogger } from '@kvstore/lifecycle/logs';
@@ -24,6 +25,8 @@ import type { TrustedProxies } from '../src/proxy/trusted-proxies.ts';
 import type { GatewayTls } from '../src/tls/gateway-tls.ts';
 import { createGateway, createWithThreads } from './harness-threads.ts';
 import { MemoryKvCluster } from './memory-kv-cluster.ts';
+
+type ClientOptions = ConstructorParameters<typeof KvClient>[1];
 
 /** The edge that reads a request about a key. All other requests go to node:http. */
 export type HttpEdge = 'hot' | 'node';
@@ -116,6 +119,16 @@ export class GatewayHarness {
     return this.#gateway;
   }
 
+  /** The host and port of REST and GraphQL. */
+  get address(): string {
+    return `127.0.0.1:${this.gateway.httpPort}`;
+  }
+
+  /** A client whose timeout is long enough for a busy machine. */
+  connect(options: ClientOptions = {}): KvClient {
+    return new KvClient(this.address, { timeout: '60s', ...options });
+  }
+
   async close(): Promise<void> {
     await this.gateway.close(1_000);
   }
@@ -139,6 +152,16 @@ export class GatewayHarness {
       'latin1',
     );
   }
+}
+
+/** One gateway for all tests of a file or a `describe` block. It starts before their other hooks. */
+export function gatewayForAllTests(
+  authenticatorOf?: (gateway: GatewayHarness) => Authenticator,
+): GatewayHarness {
+  const gateway = new GatewayHarness();
+  beforeAll(() => gateway.start({}, [], authenticatorOf?.(gateway)));
+  afterAll(() => gateway.close());
+  return gateway;
 }
 
 export interface RequestOptions {

@@ -70,7 +70,7 @@ export class PeopleHarness {
   }
 
   get address(): string {
-    return `127.0.0.1:${this.gateway.gateway.httpPort}`;
+    return this.gateway.address;
   }
 
   setRole(role: string, ...permissions: string[]): Promise<unknown> {

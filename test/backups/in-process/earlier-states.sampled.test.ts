@@ -1,6 +1,6 @@
 /** A revert and a restore take two equal folders back to one revision, and must agree on every key. */
 import 'reflect-metadata';
-import { KvClient } from '@kvstore/client';
+import type { KvClient } from '@kvstore/client';
 import { commitPlan, planRevert } from '@kvstore/client/folders';
 import { revision as revisionOf } from '@kvstore/std';
 import { amount, forSeeds } from '@kvstore/testing';
@@ -19,7 +19,7 @@ let kv: KvClient;
 beforeAll(async () => {
   gateway = await new GatewayHarness().start();
   gateway.client.readGatewayClock = () => gateway.client.nowMs;
-  kv = new KvClient(`http://127.0.0.1:${gateway.gateway.httpPort}`, { timeout: '60s' });
+  kv = gateway.connect();
 });
 afterAll(async () => {
   await kv.close();

@@ -65,7 +65,7 @@ test('a refusal fails the start despite the cache, and is reported after the sta
   gateway = new GatewayHarness();
   const logins = { tokens: new TokenAuthenticator([TOKEN]), password: async () => true };
   await gateway.start({}, [], userAuthenticator(gateway, logins));
-  const rest = `127.0.0.1:${gateway.gateway.httpPort}`;
+  const rest = gateway.address;
   await using admin = new KvClient(rest, { token: TOKEN, timeout: '1m' });
   const permit = (prefixes: readonly string[]) =>
     admin.call('RoleSet', {

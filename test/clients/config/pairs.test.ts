@@ -24,7 +24,7 @@ afterAll(() => {
 });
 
 test('no reader sees a mixed pair in 500 transactions, across lost gateways and a compaction', async () => {
-  await using writer = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { timeout: '1m' });
+  await using writer = new KvClient(gateway.address, { timeout: '1m' });
   let written = 0;
   const write = async (count: number): Promise<void> => {
     for (let i = 0; i < count; i++) {

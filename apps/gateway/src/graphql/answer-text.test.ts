@@ -1,17 +1,12 @@
 import 'reflect-metadata';
 import { ask } from '../../test-support/graphql-client.ts';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 
 const ASCII = String.fromCharCode(...Array.from({ length: 128 }, (_, code) => code));
 /** Around the sizes at which a value is deferred, is sliced, and fills a piece. */
 const SIZES = [250, 300, 2_000, 30_000, 40_000, 100_000];
 
-let gateway: GatewayHarness;
-
-beforeAll(async () => {
-  gateway = await new GatewayHarness().start();
-});
-afterAll(() => gateway.close());
+const gateway = gatewayForAllTests();
 
 test.each([
   ['plain text', 'a'],

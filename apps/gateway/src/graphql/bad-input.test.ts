@@ -1,16 +1,12 @@
 import 'reflect-metadata';
 import { send } from '../../test-support/graphql-client.ts';
-import { GatewayHarness, problemOf } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests, problemOf } from '../../test-support/gateway-harness.ts';
 
 const OTHER = 'http://127.0.0.1:3001';
 const JSON_TYPE = { 'content-type': 'application/json' };
 const STATUS = '{ status { version } }';
-let gateway: GatewayHarness;
+const gateway = gatewayForAllTests();
 
-beforeAll(async () => {
-  gateway = await new GatewayHarness().start();
-});
-afterAll(() => gateway.close());
 afterEach(() => {
   expect(gateway.client.lastWrite).toBeUndefined();
   expect(gateway.logged).toEqual([]);

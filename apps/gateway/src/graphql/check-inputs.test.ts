@@ -12,17 +12,14 @@ import {
   isInputObjectType,
   isRequiredInputField,
 } from 'graphql';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 import { ask } from '../../test-support/graphql-client.ts';
 import { protoName } from './messages.ts';
 
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests();
 const mutations = buildSchema(readFileSync('schema.graphql', 'utf8'))
   .getMutationType()!
   .getFields();
-
-beforeAll(() => gateway.start());
-afterAll(() => gateway.close());
 
 /** Runs the field after a valid put. Returns the error if the whole document was refused. */
 async function refusalOf(field: string, type?: string, v?: unknown): Promise<string | undefined> {

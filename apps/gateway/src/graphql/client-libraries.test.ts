@@ -10,17 +10,15 @@ import { Client, fetchExchange } from '@urql/core';
 import { cacheExchange } from '@urql/exchange-graphcache';
 import { persistedExchange } from '@urql/exchange-persisted';
 import { createClient } from 'graphql-ws';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 import { ask } from '../../test-support/graphql-client.ts';
 
-let gateway: GatewayHarness;
+const gateway = gatewayForAllTests();
 let uri: string;
 
-beforeAll(async () => {
-  gateway = await new GatewayHarness().start();
-  uri = `http://127.0.0.1:${gateway.gateway.httpPort}/graphql?timeout=60s`;
+beforeAll(() => {
+  uri = `http://${gateway.address}/graphql?timeout=60s`;
 });
-afterAll(() => gateway.close());
 
 const apollo = (link: ApolloLink = new HttpLink({ uri })) =>
   new ApolloClient({ cache: new InMemoryCache(), link });

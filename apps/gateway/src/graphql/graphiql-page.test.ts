@@ -1,12 +1,7 @@
 import 'reflect-metadata';
-import { BROWSER_ACCEPT, GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { BROWSER_ACCEPT, gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 
-let gateway: GatewayHarness;
-
-beforeAll(async () => {
-  gateway = await new GatewayHarness().start();
-});
-afterAll(() => gateway.close());
+const gateway = gatewayForAllTests();
 
 test('a browser gets the page, which may load nothing from elsewhere; a program does not', async () => {
   const page = await gateway.request('/graphql', { headers: { accept: BROWSER_ACCEPT } });

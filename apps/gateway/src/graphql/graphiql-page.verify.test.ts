@@ -26,7 +26,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await gateway.close();
   });
 
-  const originOf = (store: GatewayHarness) => `http://127.0.0.1:${store.gateway.httpPort}`;
+  const originOf = (store: GatewayHarness) => `http://${store.address}`;
   const element = (selector: string) => `document.querySelector(${JSON.stringify(selector)})`;
   const editor = (selector: string) => `${element(`${selector} .CodeMirror`)}?.CodeMirror`;
   const until = (condition: string) =>

@@ -1,7 +1,7 @@
 import 'reflect-metadata';
 import type { ErrorCode } from '@kvstore/contract';
 import {
-  GatewayHarness,
+  gatewayForAllTests,
   parseAnswer,
   type Answer,
   problemOf,
@@ -9,13 +9,7 @@ import {
 } from '../../test-support/gateway-harness.ts';
 
 const KEYS = '/api/v1/keys/';
-let gateway: GatewayHarness;
-
-beforeAll(async () => {
-  gateway = await new GatewayHarness().start();
-});
-
-afterAll(() => gateway.close());
+const gateway = gatewayForAllTests();
 
 afterEach(() => {
   expect(gateway.logged).toEqual([]);

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { request as httpRequest } from 'node:http';
 import { gzipSync } from 'node:zlib';
 import { crc32c } from '@kvstore/std';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 import { GrpcTestClient } from '../../test-support/grpc-client.ts';
 
 type Fields = Record<string, string>;
@@ -28,11 +28,7 @@ const FORMS: readonly ((body: Uint8Array) => Fields)[] = [
 ];
 const OTHER = Buffer.from('other');
 
-let gateway: GatewayHarness;
-beforeAll(async () => {
-  gateway = await new GatewayHarness().start();
-});
-afterAll(() => gateway.close());
+const gateway = gatewayForAllTests();
 beforeEach(() => gateway.client.clear());
 
 function chunked(body: Uint8Array, fields: Fields, trailers: Fields = {}): Promise<number> {

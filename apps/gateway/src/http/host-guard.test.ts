@@ -67,7 +67,7 @@ describe('a store without credentials', () => {
   });
 
   test('serves any name once it has a user', async () => {
-    await using kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`);
+    await using kv = new KvClient(gateway.address);
     await kv.call('RoleSet', { role: 'admin', permissions: ['kvstore:*', 'cluster:*'] });
     await kv.call('UserSet', { username: 'ann', password: 'a long password', roles: ['admin'] });
     expect(await statusOf(KEY)).toBe(401);

@@ -102,7 +102,7 @@ function clientOf(user: string): KvClient {
     retry: false,
     timeout: '60s',
   } as const;
-  return new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, options);
+  return new KvClient(gateway.address, options);
 }
 
 /** Every way to access a key, paired with the protocol name in its audit entry. */
@@ -366,7 +366,7 @@ test('a new password is recorded as set, and a watch that loses its permission a
   const parameters = { username: 'bob', roles: ['ann'], password_set: true };
   expect(await entries()).toMatchObject([{ result: 'REQUESTED', parameters }, { result: 'OK' }]);
 
-  const address = `http://127.0.0.1:${gateway.gateway.httpPort}/api/v1/watch/own/`;
+  const address = `http://${gateway.address}/api/v1/watch/own/`;
   const watch = await fetch(address, { headers: headersOf(`ann:${SECRET}`) });
   await clientOf('root').call('RoleSet', { role: 'ann', permissions: [] });
   await watch.text();

@@ -61,7 +61,7 @@ test.each([
 });
 
 test('an open watch gets no change from after the mark', async () => {
-  const url = `http://127.0.0.1:${gateway.gateway.httpPort}/api/v1/watch/secret`;
+  const url = `http://${gateway.address}/api/v1/watch/secret`;
   const stream = await fetch(url, { headers: { accept: 'text/event-stream' } });
   await setMark(0, true);
   const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };

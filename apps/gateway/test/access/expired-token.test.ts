@@ -14,7 +14,7 @@ test('a watch ends when its token expires, and cannot be opened with an expired 
   const jwt = async () => (Date.now() < validUntilMs ? { username: 'ann', validUntilMs } : EXPIRED);
   await gateway.start({}, [], userAuthenticator(gateway, { jwt }));
   try {
-    const address = `127.0.0.1:${gateway.gateway.httpPort}`;
+    const address = gateway.address;
     const open = new KvClient(address);
     await open.call('RoleSet', { role: 'admin', permissions: ['kvstore:*', 'cluster:*'] });
     await open.call('UserSet', { username: 'ann', roles: ['admin'], auth_method: 'jwt' });

@@ -6,28 +6,26 @@ import 'reflect-metadata';
 import { parseCredentials } from '@kvstore/service';
 import { createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
 /** Forgeries that someone who has read the source could try. */
 const FORGED = ['\0certificate ann', '\0undefined ann', '\0 ann', 'certificate ann'];
 
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests(userAuthenticator);
 beforeAll(async () => {
-  await gateway.start({}, [], userAuthenticator(gateway));
   const set = async (path: string, body: object): Promise<void> => {
     const init = { method: 'PUT', body: JSON.stringify(body) };
-    const url = `http://127.0.0.1:${gateway.gateway.httpPort}/api/v1/admin/${path}`;
+    const url = `http://${gateway.address}/api/v1/admin/${path}`;
     const headers = { 'content-type': 'application/json' };
     expect((await fetch(url, { ...init, headers })).status).toBe(200);
   };
   await set('roles/admin', { permissions: ['kvstore:*', 'cluster:*'] });
   await set('users/ann', { roles: ['admin'], auth_method: 'certificate' });
 });
-afterAll(() => gateway.close());
 
 test.each(FORGED)('a subscription with %j is refused', async (authorization) => {
-  const url = `ws://127.0.0.1:${gateway.gateway.httpPort}/graphql`;
+  const url = `ws://${gateway.address}/graphql`;
   const connectionParams = { authorization };
   const options = { url, webSocketImpl: WebSocket, retryAttempts: 0, connectionParams };
   const client = createClient(options);

@@ -6,7 +6,7 @@ import 'reflect-metadata';
 import { generateKeyPairSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { KvClient } from '@kvstore/client';
+import type { KvClient } from '@kvstore/client';
 import { Shutdown } from '@kvstore/lifecycle';
 import { type Authenticator, openAuthenticator } from '@kvstore/service';
 import { SignJWT } from 'jose';
@@ -62,8 +62,7 @@ async function start(settings: Settings): Promise<Authenticator> {
   return authenticator;
 }
 
-const as = (login = {}): KvClient =>
-  new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { retry: false, timeout: '60s', ...login });
+const as = (login = {}): KvClient => gateway.connect({ retry: false, ...login });
 
 async function member(sub: string, ...groups: readonly string[]): Promise<KvClient> {
   const claims = new SignJWT({ sub, groups, iss: 'issuer', aud: 'kvstore' }).setExpirationTime(

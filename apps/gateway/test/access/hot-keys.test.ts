@@ -1,23 +1,21 @@
 import 'reflect-metadata';
 import { KvClient } from '@kvstore/client';
 import { storeRules, usersOf } from '../../test-support/access-rules.ts';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests(userAuthenticator);
 const roles = [
   { name: 'admin', permissions: ['kvstore:*', 'cluster:*'] },
   { name: 'shop', permissions: ['kvstore:*:shop/*', 'cluster:read'] },
 ];
 
 beforeAll(async () => {
-  await gateway.start({}, [], userAuthenticator(gateway));
   await storeRules(gateway, { roles, users: usersOf(roles) });
 });
-afterAll(() => gateway.close());
 
 test('hot keys count allowed accesses, and show only keys that the caller may list', async () => {
-  const address = `127.0.0.1:${gateway.gateway.httpPort}`;
+  const address = gateway.address;
   const [admin, shop] = roles.map(
     ({ name }) =>
       new KvClient(address, { user: { username: name, password: 'pw' }, timeout: '60s' }),

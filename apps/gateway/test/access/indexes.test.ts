@@ -1,10 +1,10 @@
 /** An index shows nothing of keys that the caller may not read. */
 import 'reflect-metadata';
-import { indexRange, KvClient, type ExactMatch } from '@kvstore/client';
+import { indexRange, type KvClient, type ExactMatch } from '@kvstore/client';
 import { z } from 'zod';
 import { forSeeds } from '@kvstore/testing';
 import { storeRules, usersOf } from '../../test-support/access-rules.ts';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
 const ROLES = {
@@ -19,11 +19,11 @@ const DENIED = {
   message: expect.not.stringMatching(/secret/) as string,
 };
 
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests(userAuthenticator);
 
 function as(name: keyof typeof ROLES): KvClient {
   const headers = { authorization: `Basic ${Buffer.from(`${name}:pw`).toString('base64')}` };
-  return new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { headers, timeout: '60s' });
+  return gateway.connect({ headers });
 }
 
 async function keysOf(entries: AsyncIterable<{ readonly key: string }>): Promise<string[]> {
@@ -33,7 +33,6 @@ async function keysOf(entries: AsyncIterable<{ readonly key: string }>): Promise
 }
 
 beforeAll(async () => {
-  await gateway.start({}, [], userAuthenticator(gateway));
   const roles = Object.entries(ROLES).map(([name, permissions]) => ({ name, permissions }));
   await storeRules(gateway, { roles, users: usersOf(roles) });
   const admin = as('admin');
@@ -42,7 +41,6 @@ beforeAll(async () => {
   await admin.call('IndexAdd', { name: 'mail', prefix: 'u/', fields: ['/mail'], unique: true });
   await admin.call('IndexAdd', { name: 'broken', prefix: 'u/', fields: ['/age'] });
 });
-afterAll(() => gateway.close());
 afterEach(() => {
   gateway.client.isTimeUp = () => false;
   jest.restoreAllMocks();

@@ -1,6 +1,6 @@
 /** Tests who may revoke, keep alive and read a lease, through a complete gateway. */
 import 'reflect-metadata';
-import { KvClient, type KvError } from '@kvstore/client';
+import { type KvClient, type KvError } from '@kvstore/client';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
@@ -17,11 +17,7 @@ type User = keyof typeof PERMISSIONS;
 
 const gateway = new GatewayHarness();
 const as = (username?: User): KvClient =>
-  new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, {
-    retry: false,
-    timeout: '60s',
-    ...(username && { user: { username, password } }),
-  });
+  gateway.connect({ retry: false, ...(username && { user: { username, password } }) });
 const codeOf = (work: Promise<unknown>): Promise<string> =>
   work.then(
     () => 'OK',

@@ -1,6 +1,6 @@
 /** No change of users or roles leaves a store whose administrators cannot log in. */
 import 'reflect-metadata';
-import { KvClient } from '@kvstore/client';
+import type { KvClient } from '@kvstore/client';
 import { Shutdown } from '@kvstore/lifecycle';
 import { openAuthenticator, type LoginConfig } from '@kvstore/service';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
@@ -9,8 +9,7 @@ const ann = { username: 'ann', password: 'correct horse battery' };
 let gateway: GatewayHarness;
 afterEach(() => gateway.close());
 
-const as = (login = {}): KvClient =>
-  new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { retry: false, timeout: '60s', ...login });
+const as = (login = {}): KvClient => gateway.connect({ retry: false, ...login });
 const admin = (username: string, auth_method: string) => ({
   username,
   roles: ['admin'],

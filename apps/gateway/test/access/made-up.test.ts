@@ -1,19 +1,15 @@
 /** A client cannot reach the keys of other users by forging request values. */
 import 'reflect-metadata';
-import { KvClient, type KvError } from '@kvstore/client';
+import { type KvClient, type KvError } from '@kvstore/client';
 import { encodeCursor } from '@kvstore/service';
 import { ByteWriter } from '@kvstore/std';
 import { storeRules, usersOf } from '../../test-support/access-rules.ts';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests(userAuthenticator);
 const as = (username: string): KvClient =>
-  new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, {
-    retry: false,
-    timeout: '60s',
-    user: { username, password: 'pw' },
-  });
+  gateway.connect({ retry: false, user: { username, password: 'pw' } });
 const codeOf = (work: Promise<unknown>): Promise<string> =>
   work.then(
     () => 'OK',
@@ -21,7 +17,6 @@ const codeOf = (work: Promise<unknown>): Promise<string> =>
   );
 
 beforeAll(async () => {
-  await gateway.start({}, [], userAuthenticator(gateway));
   const roles = [
     { name: 'ann', permissions: ['kvstore:*', 'cluster:*'] },
     { name: 'bob', permissions: ['kvstore:*:b/*'] },
@@ -29,7 +24,6 @@ beforeAll(async () => {
   await storeRules(gateway, { roles, users: usersOf(roles) });
   for (const key of ['a/1', 'b/1', 'c/1']) await as('ann').put(key, 'v');
 });
-afterAll(() => gateway.close());
 
 test.each([
   [false, 'a/'],

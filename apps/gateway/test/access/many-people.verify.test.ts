@@ -67,7 +67,7 @@ async function logIn(from: number, to: number): Promise<void> {
 
 test('memory stays bounded while 100,000 people log in, and an earlier watch stays open and counted', async () => {
   const headers = loginOf('ann');
-  const url = `http://127.0.0.1:${gateway.gateway.httpPort}/api/v1/watch/users/ann/`;
+  const url = `http://${gateway.address}/api/v1/watch/users/ann/`;
   const watch = await fetch(url, { headers });
   const empty = usedMiB();
   await logIn(0, 20_000);

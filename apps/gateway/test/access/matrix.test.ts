@@ -87,7 +87,7 @@ type Ask = (role: Role, name: OperationName, row: Row) => Promise<string>;
 const protocols: Readonly<Record<string, Ask>> = {
   REST: async (role, name, { request }) => {
     const headers = { authorization: authorizationOf(role) };
-    const address = `127.0.0.1:${gateway.gateway.httpPort}`;
+    const address = gateway.address;
     const kv = new KvClient(address, { headers, retry: false, timeout: '60s' });
     try {
       return codeIn(await kv.call(name, request));
@@ -149,7 +149,7 @@ test('requests with missing or wrong credentials are refused', async () => {
 test('a watch needs read and list permissions on the watched keys', async () => {
   for (const role of cases) {
     const headers = { authorization: authorizationOf(role) };
-    const address = `http://127.0.0.1:${gateway.gateway.httpPort}/api/v1/watch/own/`;
+    const address = `http://${gateway.address}/api/v1/watch/own/`;
     const stop = new AbortController();
     const answer = await fetch(address, { headers, signal: stop.signal });
     const isAllowed = role.may({ request: {}, needs: ['kvstore:read', 'kvstore:list'] });

@@ -2,30 +2,28 @@ import 'reflect-metadata';
 import { KvClient } from '@kvstore/client';
 import { failure } from '@kvstore/contract';
 import { storeRules, usersOf } from '../../test-support/access-rules.ts';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests(userAuthenticator);
 const roles = [
   { name: 'operator', permissions: ['kvstore:*', 'cluster:read'] },
   { name: 'shop', permissions: ['kvstore:*'] },
 ];
 
 beforeAll(async () => {
-  await gateway.start({}, [], userAuthenticator(gateway));
   await storeRules(gateway, { roles, users: usersOf(roles) });
   gateway.client.write = async () => ({
     ...failure('UNAVAILABLE', 'the disk is full'),
     operatorDetail: 'the sink secret fills the disk',
   });
 });
-afterAll(() => gateway.close());
 
 test.each([
   ['operator', true],
   ['shop', false],
 ])('a refusal has the details for operators only with cluster:read: %s', async (username, sees) => {
-  const address = `127.0.0.1:${gateway.gateway.httpPort}`;
+  const address = gateway.address;
   const kv = new KvClient(address, { user: { username, password: 'pw' }, retry: false });
   const refusal = await kv.put('a', 'x').catch((error: unknown) => error);
   expect(refusal).toMatchObject({ code: 'UNAVAILABLE' });

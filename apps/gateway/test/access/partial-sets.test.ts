@@ -1,6 +1,6 @@
 /** A `set` changes only what it names, also when two race. */
 import 'reflect-metadata';
-import { KvClient, type RequestOf } from '@kvstore/client';
+import { type KvClient, type RequestOf } from '@kvstore/client';
 import { TokenAuthenticator } from '@kvstore/service';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
@@ -14,11 +14,7 @@ beforeAll(async () => {
     [],
     userAuthenticator(harness, { tokens: new TokenAuthenticator([token]) }),
   );
-  kv = new KvClient(`127.0.0.1:${harness.gateway.httpPort}`, {
-    token,
-    retry: false,
-    timeout: '60s',
-  });
+  kv = harness.connect({ token, retry: false });
   await kv.call('RoleSet', { role: 'app', permissions: ['kvstore:*'] });
 });
 afterAll(() => harness.close());

@@ -156,7 +156,7 @@ test('a watch WebSocket accepts the token as a browser sends it, and explains a 
 });
 
 test('subscriptions take the token in connection_init', async () => {
-  const url = `ws://127.0.0.1:${gateway.gateway.httpPort}/graphql`;
+  const url = `ws://${gateway.address}/graphql`;
   const query = 'subscription { watch(prefix: "") { revision } }';
   const open = (connectionParams: Record<string, unknown>, count: number) =>
     new Promise<readonly unknown[]>((resolve) => {

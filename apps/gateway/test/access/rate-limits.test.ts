@@ -20,7 +20,7 @@ let kv: KvClient;
 beforeEach(async () => {
   etcd = await EtcdHarness.start();
   const options = { namespace, retry: false, timeout: '60s' } as const;
-  kv = new KvClient(`127.0.0.1:${etcd.harness.gateway.httpPort}`, options);
+  kv = new KvClient(etcd.harness.address, options);
   for (const key of KEYS) await etcd.post('kv/put', { key: btoa(key), value: btoa(PAGE) });
   nowMs = Math.ceil(performance.now());
   performance.now = () => nowMs;

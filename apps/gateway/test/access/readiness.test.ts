@@ -1,19 +1,17 @@
 /** `/readyz?verbose` names the members, so it is protected like the cluster status. */
 import 'reflect-metadata';
 import { storeRules, usersOf } from '../../test-support/access-rules.ts';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests(userAuthenticator);
 beforeAll(async () => {
-  await gateway.start({}, [], userAuthenticator(gateway));
   const roles = [
     { name: 'reader', permissions: ['cluster:read'] },
     { name: 'app', permissions: ['kvstore:*'] },
   ];
   await storeRules(gateway, { roles, users: usersOf(roles) });
 });
-afterAll(() => gateway.close());
 
 test.each([
   ['/readyz?verbose', 'reader', 200],

@@ -4,12 +4,10 @@
  */
 import 'reflect-metadata';
 import { failure } from '@kvstore/contract';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
-const gateway = new GatewayHarness();
-beforeAll(() => gateway.start({}, [], userAuthenticator(gateway)));
-afterAll(() => gateway.close());
+const gateway = gatewayForAllTests(userAuthenticator);
 
 test.each([
   '/api/v1/admin/status',

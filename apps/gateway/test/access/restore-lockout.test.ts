@@ -1,6 +1,5 @@
 /** A restore brings users back, but not the settings by which they log in. */
 import 'reflect-metadata';
-import { KvClient } from '@kvstore/client';
 import type { BackupReport } from '@kvstore/contract';
 import {
   GatewayAuthenticator,
@@ -43,11 +42,7 @@ async function start(config: LoginConfig, tokens?: TokenAuthenticator): Promise<
 async function restore(user: User, headers: Readonly<Record<string, string>> = {}) {
   const { client } = gateway;
   const backups = jest.spyOn(client, 'backups');
-  const kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, {
-    headers,
-    retry: false,
-    timeout: '60s',
-  });
+  const kv = gateway.connect({ headers, retry: false });
   const { ticket = '' } = (await kv.call('Restore', {})).restore ?? {};
   const roles = [{ name: 'admin', permissions: ['cluster:*'] }];
   await storeRules(gateway, { roles, users: [user] });

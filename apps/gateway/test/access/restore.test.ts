@@ -3,7 +3,7 @@ import 'reflect-metadata';
 import { KvClient, KvError } from '@kvstore/client';
 import type { BackupReport } from '@kvstore/contract';
 import { encodeDocument, type User } from '@kvstore/service';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
 const USERS: Readonly<Record<string, Partial<User>>> = {
@@ -13,16 +13,14 @@ const USERS: Readonly<Record<string, Partial<User>>> = {
   reader: { roles: ['reader'] },
 };
 
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests(userAuthenticator);
 /** The ticket of a restore that started while the store needed no credentials. */
 let ticket: string | undefined;
 
 beforeAll(async () => {
-  await gateway.start({}, [], userAuthenticator(gateway));
   ({ ticket } = (await clientOf().call('Restore', {})).restore ?? {});
   await addUsers();
 });
-afterAll(() => gateway.close());
 
 function documentOf(usernames: readonly string[]) {
   const roles = [
@@ -42,7 +40,7 @@ async function addUsers(): Promise<void> {
 
 function clientOf(user?: string): KvClient {
   const headers = { authorization: `Basic ${Buffer.from(`${user}:pw`).toString('base64')}` };
-  const address = `127.0.0.1:${gateway.gateway.httpPort}`;
+  const address = gateway.address;
   return new KvClient(address, { ...(user && { headers }), retry: false, timeout: '60s' });
 }
 

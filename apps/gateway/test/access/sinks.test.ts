@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
-import { KvClient } from '@kvstore/client';
+import type { KvClient } from '@kvstore/client';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { ownerAccessCheck, ownerAuthorsCheck, SinkWorker } from '@kvstore/features/feed/api';
 import { configuredDestinations, Dispatcher } from '@kvstore/features/sinks/worker';
@@ -31,11 +31,7 @@ const ROLES = {
 
 const gateway = new GatewayHarness();
 const as = (username?: keyof typeof ROLES): KvClient =>
-  new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, {
-    retry: false,
-    timeout: '60s',
-    ...(username && { user: { username, password } }),
-  });
+  gateway.connect({ retry: false, ...(username && { user: { username, password } }) });
 let admin: KvClient;
 /** The first delivery of each event in the current test. */
 const received = new Map<string, CloudEvent>();

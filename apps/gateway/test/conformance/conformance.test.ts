@@ -5,17 +5,15 @@
 import 'reflect-metadata';
 import { KvClient } from '@kvstore/client';
 import { failure } from '@kvstore/contract';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 import type { Fields, OperationCases } from './case.ts';
 import { coveredOperations as operations } from './covered.ts';
 import { drivers } from './drivers.ts';
 import { play, type Told } from './play.ts';
 
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests();
 
-beforeAll(() => gateway.start());
 beforeEach(() => gateway.client.clear());
-afterAll(() => gateway.close());
 
 function driversOf({ isInGraphql = true }: OperationCases) {
   return Object.entries(drivers)
@@ -67,7 +65,7 @@ test.each(operations.map((each) => [each.method, each] as const))(
 );
 
 test('an abort between two reads ends the stream of a large value', async () => {
-  const kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`);
+  const kv = new KvClient(gateway.address);
   await kv.put('streamed', new Uint8Array(4_000_000));
   const abort = new AbortController();
   const stream = (await kv.getStream('streamed', { signal: abort.signal })) as ReadableStream;
@@ -80,7 +78,7 @@ test('an abort between two reads ends the stream of a large value', async () => 
 });
 
 test('the client reads a large value that is older than all history, and every version that is still in history', async () => {
-  const kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`);
+  const kv = new KvClient(gateway.address);
   const [old, next] = ['x', 'y'].map((each) => each.repeat(400_000));
   await kv.put('a', old);
   await kv.put('b', '');

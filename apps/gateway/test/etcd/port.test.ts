@@ -64,7 +64,7 @@ test('/metrics follows the leader', async () => {
 });
 
 test('a full quota raises NOSPACE until there is room, and shows in /metrics', async () => {
-  const admin = new KvClient(`127.0.0.1:${port.harness.gateway.httpPort}`);
+  const admin = new KvClient(port.harness.address);
   const put = (key: string) => port.post('kv/put', { key: btoa(key), value: btoa('v'.repeat(59)) });
   const alarms = async (action = 'GET'): Promise<unknown> =>
     (await port.post('maintenance/alarm', { action }))['alarms'];
@@ -89,7 +89,7 @@ test('a full quota raises NOSPACE until there is room, and shows in /metrics', a
 });
 
 test('a full folder refuses a put, and raises no alarm for the namespace', async () => {
-  const admin = new KvClient(`127.0.0.1:${port.harness.gateway.httpPort}`);
+  const admin = new KvClient(port.harness.address);
   const quota = { namespace: 'etcd', prefix: 'users/' };
   await admin.call('QuotaSet', { namespace: 'etcd', keys: 1_000 });
   await admin.call('FolderQuotaSet', { ...quota, keys: 1 });

@@ -107,7 +107,7 @@ test('roles and limits refuse single watches, and a changed role cancels them', 
     userAuthenticator(harness, { password: async () => true }),
   );
   const password = 'correct horse battery';
-  const endpoint = `127.0.0.1:${harness.gateway.httpPort}`;
+  const endpoint = harness.address;
   const first = new KvClient(endpoint);
   await first.call('RoleSet', { role: 'admin', permissions: ['kvstore:*', 'cluster:*'] });
   await first.call('UserSet', { username: 'admin', roles: ['admin'], password });

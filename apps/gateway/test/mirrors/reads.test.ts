@@ -21,7 +21,7 @@ type Read = (region: MemoryRegion, level: string) => Promise<string>;
 
 const withLevel = (path: string, level: string): string =>
   level === '' ? path : `${path}${path.includes('?') ? '&' : '?'}consistency=${level}`;
-const urlOf = ({ harness }: MemoryRegion): string => `http://127.0.0.1:${harness.gateway.httpPort}`;
+const urlOf = ({ harness }: MemoryRegion): string => `http://${harness.address}`;
 const grpcLevel = (level: string) => (level === '' ? {} : { consistency: level.toUpperCase() });
 const graphqlLevel = (level: string): string => level && `consistency: ${level.toUpperCase()}`;
 

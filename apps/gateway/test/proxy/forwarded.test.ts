@@ -142,7 +142,7 @@ function grpc(method: string, message: object) {
 
 function webSocket(path: string, protocols: readonly string[], ...messages: readonly object[]) {
   return async (localAddress: string, given: Headers): Promise<void> => {
-    const url = `${tls ? 'wss' : 'ws'}://127.0.0.1:${gateway.gateway.httpPort}${path}`;
+    const url = `${tls ? 'wss' : 'ws'}://${gateway.address}${path}`;
     const headers = given as Record<string, string>;
     const socket = new WebSocket(url, [...protocols], { localAddress, headers, ...tls });
     const left = [...messages];

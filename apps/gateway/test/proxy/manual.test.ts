@@ -28,7 +28,7 @@ describe.each([
   });
 
   describe.each(paths)('at %s/', (path) => {
-    const url = (scheme = 'http') => `${scheme}://127.0.0.1:${gateway.gateway.httpPort}${path}`;
+    const url = (scheme = 'http') => `${scheme}://${gateway.address}${path}`;
 
     test('keys arrive unchanged, and so does a large value', async () => {
       await using kv = new KvClient(url());

@@ -69,7 +69,7 @@ beforeAll(needsLinux);
   });
 
   test('keys arrive unchanged, with plain slashes and with encoded ones', async () => {
-    const kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`);
+    const kv = new KvClient(gateway.address);
     const plain = ['a/b', 'a//b', 'a/b/', 'a/./b', 'a/../b'];
     const encoded = ['a\\b', 'a;b', 'a%2Fb', 'a?b', 'a#b', 'a b', 'ä'];
     for (const key of plain) await gateway.put(`/api/v1/keys/${key}`, key);

@@ -1,6 +1,6 @@
 /** The plans of `kvstore apply` and `revert`, and of the console, against a gateway. */
 import 'reflect-metadata';
-import { KvClient } from '@kvstore/client';
+import type { KvClient } from '@kvstore/client';
 import { commitPlan, planCopy, planFolder, planRevert } from '@kvstore/client/folders';
 import { forSeeds } from '@kvstore/testing';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
@@ -10,7 +10,7 @@ let kv: KvClient;
 
 beforeEach(async () => {
   gateway = await new GatewayHarness().start();
-  kv = new KvClient(`http://127.0.0.1:${gateway.gateway.httpPort}`, { timeout: '60s' });
+  kv = gateway.connect();
 });
 afterEach(async () => {
   await kv.close();

@@ -6,7 +6,7 @@ import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 
 async function startStore(cleanup: AsyncDisposableStack) {
   const gateway = cleanup.adopt(await new GatewayHarness().start(), (it) => it.close());
-  const url = `http://127.0.0.1:${gateway.gateway.httpPort}`;
+  const url = `http://${gateway.address}`;
   return { gateway, kv: cleanup.adopt(new KvClient(url), (it) => it.close()) };
 }
 

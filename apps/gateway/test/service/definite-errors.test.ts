@@ -14,7 +14,7 @@ let kv: KvClient;
 
 beforeAll(async () => {
   etcd = await EtcdHarness.start();
-  kv = new KvClient(`127.0.0.1:${etcd.harness.gateway.httpPort}`, { retry: false, timeout: '60s' });
+  kv = new KvClient(etcd.harness.address, { retry: false, timeout: '60s' });
 });
 afterEach(() => {
   jest.restoreAllMocks();

@@ -6,7 +6,7 @@ import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 test('giving up the unarchived log has an unknown outcome if no member answers', async () => {
   const harness = await new GatewayHarness().start();
   try {
-    const kv = new KvClient(`127.0.0.1:${harness.gateway.httpPort}`, { retry: false });
+    const kv = new KvClient(harness.address, { retry: false });
     const { revision } = await kv.put('a', 1);
     harness.client.nodes = [{ node: 'node-1' } as NodeStatus];
     await expect(kv.call('Compact', { revision, discard_unarchived: true })).rejects.toMatchObject({

@@ -17,7 +17,7 @@ let kv: KvClient;
 beforeAll(async () => {
   etcd = await EtcdHarness.start();
   const options = { namespace, retry: false, timeout: '60s' } as const;
-  kv = new KvClient(`127.0.0.1:${etcd.harness.gateway.httpPort}`, options);
+  kv = new KvClient(etcd.harness.address, options);
 });
 afterAll(() => etcd.close());
 beforeEach(async () => {

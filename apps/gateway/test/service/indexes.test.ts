@@ -1,7 +1,7 @@
 /** Tests how index builds, counts and unique violations are reported to a client. */
 import 'reflect-metadata';
 import type { ServiceError } from '@grpc/grpc-js';
-import { KvClient } from '@kvstore/client';
+import type { KvClient } from '@kvstore/client';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { errorDetails, GrpcTestClient } from '../../test-support/grpc-client.ts';
 
@@ -11,7 +11,7 @@ let kv: KvClient;
 
 beforeEach(async () => {
   gateway = await new GatewayHarness().start();
-  kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { timeout: '60s' });
+  kv = gateway.connect();
   await kv.put('u/ann', { mail: 'ann' });
 });
 afterEach(() => gateway.close());

@@ -1,6 +1,6 @@
 /** Values that are written and read as JSON, in GraphQL and in REST. Requests and answers are compared as text. */
 import 'reflect-metadata';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 import { GrpcTestClient } from '../../test-support/grpc-client.ts';
 
 const EXACT = '{"id":9007199254740993,"prices":[1.10,-0,1e999],"unit":"€"}';
@@ -16,9 +16,7 @@ const VALUES = [
 ];
 const DEEP = '['.repeat(20_000) + ']'.repeat(20_000);
 
-const gateway = new GatewayHarness();
-beforeAll(() => gateway.start());
-afterAll(() => gateway.close());
+const gateway = gatewayForAllTests();
 beforeEach(() => gateway.client.clear());
 
 async function post(path: string, body: string): Promise<string> {

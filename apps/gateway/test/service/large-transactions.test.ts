@@ -1,8 +1,8 @@
 /** Transactions whose values are uploaded, in combination with schemas, indexes, limits and old processes. */
 import 'reflect-metadata';
-import { KvClient } from '@kvstore/client';
+import type { KvClient } from '@kvstore/client';
 import { type NestedOperation } from '@kvstore/state-machine';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 import { nested, nestedPut } from '../../test-support/nested-writes.ts';
 
 const KIB = 1_024;
@@ -12,15 +12,13 @@ const json = (mail: unknown, kib: number): string =>
 const many = (count: number, kib: number) =>
   Array.from({ length: count }, (_, n) => nestedPut(`k${n}`, json('a', kib)));
 
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests();
 const { client } = gateway;
 let kv: KvClient;
 
-beforeAll(async () => {
-  await gateway.start();
-  kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { retry: false, timeout: '60s' });
+beforeAll(() => {
+  kv = gateway.connect({ retry: false });
 });
-afterAll(() => gateway.close());
 beforeEach(() => client.clear());
 
 function transact(success: readonly NestedOperation[], failure: readonly NestedOperation[] = []) {

@@ -1,21 +1,18 @@
 /** Merge patches over REST, in combination with other writers, schemas and indexes. */
 import 'reflect-metadata';
 import { gzipSync } from 'node:zlib';
-import { KvClient } from '@kvstore/client';
-import { GatewayHarness, problemOf } from '../../test-support/gateway-harness.ts';
+import type { KvClient } from '@kvstore/client';
+import { gatewayForAllTests, problemOf } from '../../test-support/gateway-harness.ts';
 
 const KEYS = '/api/v1/keys/';
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests();
 const { client } = gateway;
-const connect = () =>
-  new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { retry: false, timeout: '60s' });
+const connect = () => gateway.connect({ retry: false });
 let kv: KvClient;
 
-beforeAll(async () => {
-  await gateway.start();
+beforeAll(() => {
   kv = connect();
 });
-afterAll(() => gateway.close());
 beforeEach(() => client.clear());
 
 function send(target: string, body: string | Buffer, more: Record<string, string> = {}) {

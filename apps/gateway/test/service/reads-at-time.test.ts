@@ -5,10 +5,10 @@ import { resuming } from '@kvstore/client/graphql';
 import { eventually } from '@kvstore/testing';
 import { createClient } from 'graphql-ws';
 import { Detour } from '../../test-support/detour.ts';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 import { ask } from '../../test-support/graphql-client.ts';
 
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests();
 let kv: KvClient;
 /** The time of the first write. */
 let startMs: number;
@@ -29,10 +29,9 @@ const READS: [OperationName, object][] = [
   ['SeriesGet', { name: 'series' }],
 ];
 
-beforeAll(() => gateway.start());
 beforeEach(async () => {
   gateway.client.clear();
-  kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { timeout: '60s' });
+  kv = gateway.connect();
   startMs = gateway.client.nowMs;
   await kv.put('first', '');
   await kv.addIndex('from', { prefix: 'k/', fields: ['/from'] });
@@ -47,7 +46,6 @@ beforeEach(async () => {
   gateway.client.nowMs += 1_000;
 });
 afterEach(() => kv.close());
-afterAll(() => gateway.close());
 
 test.each(READS)('%s at a time equals the read at its revision', async (name, request) => {
   const read = (more: object) => kv.call(name, { ...request, ...more });
@@ -115,7 +113,7 @@ test.each(['key(key: "k/a", time: "") { version }', 'keys(time: "") { totalCount
   'GraphQL refuses %s',
   async (field) => {
     const body = JSON.stringify({ query: `{ ${field} }` });
-    const url = `http://127.0.0.1:${gateway.gateway.httpPort}/graphql`;
+    const url = `http://${gateway.address}/graphql`;
     const headers = { 'content-type': 'application/json' };
     const answer = await fetch(url, { method: 'POST', headers, body });
     expect(await answer.text()).toContain('time is empty');
@@ -129,7 +127,7 @@ test('the feed begins after a time, which may be before the first write', async 
 });
 
 test('Last-Event-ID takes precedence over the time of a watch', async () => {
-  const url = `http://127.0.0.1:${gateway.gateway.httpPort}/api/v1/watch/k/?time=${time}`;
+  const url = `http://${gateway.address}/api/v1/watch/k/?time=${time}`;
   const { body } = await fetch(url, { headers: { 'last-event-id': String(revision + 1) } });
   let text = '';
   for await (const part of body!.pipeThrough(new TextDecoderStream())) {

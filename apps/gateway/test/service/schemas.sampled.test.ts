@@ -2,9 +2,9 @@
 import 'reflect-metadata';
 import { gzipSync } from 'node:zlib';
 import type { ServiceError } from '@grpc/grpc-js';
-import { KvClient } from '@kvstore/client';
+import type { KvClient } from '@kvstore/client';
 import { longTest } from '@kvstore/testing';
-import { GatewayHarness, problemOf } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests, problemOf } from '../../test-support/gateway-harness.ts';
 import { ask } from '../../test-support/graphql-client.ts';
 import { errorDetails, GrpcTestClient } from '../../test-support/grpc-client.ts';
 
@@ -15,14 +15,12 @@ const REFUSED = { code: 'SCHEMA_VIOLATION' };
 const BACKTRACKS = { pattern: '^(a+)+$' };
 const ENDLESS = JSON.stringify(`${'a'.repeat(60)}!`);
 
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests();
 let kv: KvClient;
 
-beforeAll(async () => {
-  await gateway.start();
-  kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { retry: false, timeout: '60s' });
+beforeAll(() => {
+  kv = gateway.connect({ retry: false });
 });
-afterAll(() => gateway.close());
 beforeEach(async () => {
   gateway.client.clear();
   await setSchema('u/', USER);

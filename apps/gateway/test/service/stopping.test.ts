@@ -12,7 +12,7 @@ beforeEach(async () => {
 });
 
 async function send(method: string, path: string, body?: object, headers = {}) {
-  const url = `http://127.0.0.1:${etcd.harness.gateway.httpPort}/api/v1/${path}`;
+  const url = `http://${etcd.harness.address}/api/v1/${path}`;
   const init = body && {
     body: JSON.stringify(body),
     headers: { 'content-type': 'application/json' },

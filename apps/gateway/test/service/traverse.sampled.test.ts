@@ -1,8 +1,8 @@
 /** Traversals compared with a plain search in memory, while the graph changes; and their bounds. */
 import 'reflect-metadata';
-import { type GraphNode, KvClient } from '@kvstore/client';
+import { type GraphNode, type KvClient } from '@kvstore/client';
 import { amount, forSeeds, longTest } from '@kvstore/testing';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 
 interface Edge {
   readonly from: string;
@@ -10,16 +10,14 @@ interface Edge {
   readonly pad?: string;
 }
 
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests();
 const query = gateway.client.query.bind(gateway.client);
 const follow = '/to';
 let kv: KvClient;
 
-beforeAll(async () => {
-  await gateway.start();
-  kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { retry: false, timeout: '60s' });
+beforeAll(() => {
+  kv = gateway.connect({ retry: false });
 });
-afterAll(() => gateway.close());
 afterEach(() => void (gateway.client.query = query));
 
 async function storeGraph(edges: ReadonlyMap<string, Edge>): Promise<void> {

@@ -6,12 +6,10 @@ import type { Call } from '@kvstore/service';
 import { InvariantError } from '@kvstore/std';
 import { WebSocket } from 'ws';
 import { WatchSocket } from '../../src/http/watch/watch-socket.ts';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 
-const harness = new GatewayHarness();
-beforeAll(() => harness.start());
+const harness = gatewayForAllTests();
 afterEach(() => void jest.restoreAllMocks());
-afterAll(() => harness.close());
 
 function fail(): never {
   throw new RangeError('Invalid string length');
@@ -27,7 +25,7 @@ test('a call that cannot send its error loses its connection', async () => {
 
 test('an exception in the handler of a WebSocket closes that socket', async () => {
   jest.spyOn(WatchSocket.prototype, 'receive').mockImplementation(fail);
-  const socket = new WebSocket(`ws://127.0.0.1:${harness.gateway.httpPort}/api/v1/watch`);
+  const socket = new WebSocket(`ws://${harness.address}/api/v1/watch`);
   await once(socket, 'open');
   socket.send('{}');
   expect((await once(socket, 'close'))[0]).toBe(1011);

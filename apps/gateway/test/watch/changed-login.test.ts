@@ -4,11 +4,11 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { KvClient, type View, type ViewSnapshot } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { storeRules, usersOf } from '../../test-support/access-rules.ts';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
 const DENIED = { code: 'PERMISSION_DENIED' };
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests(userAuthenticator);
 let kv: KvClient;
 let person: string;
 let sockets: number;
@@ -21,7 +21,7 @@ function connect(place: string, token: () => string | Promise<string>): void {
   if (place === 'page') Object.assign(globalThis, { document: {} });
   const options = { token, timeout: '60s', WebSocket: CountedSocket } as const;
   sockets = 0;
-  kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, options);
+  kv = new KvClient(gateway.address, options);
 }
 
 /** Subscribes, and resolves with the first snapshot that has loaded. */
@@ -31,12 +31,10 @@ function loaded(view: View<unknown>): Promise<ViewSnapshot<unknown>> {
   });
 }
 
-beforeAll(() => gateway.start({}, [], userAuthenticator(gateway)));
 afterEach(() => {
   Reflect.deleteProperty(globalThis, 'document');
   return kv.close();
 });
-afterAll(() => gateway.close());
 
 test.each([
   ['page', 'jti', 1],

@@ -4,7 +4,7 @@ import { KvClient, KvError, Watch, type WatchEvent, type WatchOptions } from '@k
 import { crash } from '@kvstore/std';
 import { eventually, some } from '@kvstore/testing';
 import { Detour } from '../../test-support/detour.ts';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 import { type Message, type Request, WATCHERS } from './watchers.ts';
 
 type Keys = Exclude<Parameters<KvClient['watch']>[0], string | undefined>;
@@ -32,18 +32,17 @@ const QUERIES: readonly Query[] = [
   { index: 'rank', eq: ['x'], limit: 2, reverse: true },
 ];
 
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests();
 const { client: store } = gateway;
 const disconnects: (() => void)[] = [];
 let detour: Detour;
 let writer: KvClient;
 let kv: KvClient;
 
-beforeAll(() => gateway.start());
 beforeEach(async () => {
   store.clear();
   detour = await Detour.start(gateway.gateway.httpPort);
-  writer = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { timeout: '60s' });
+  writer = gateway.connect();
   kv = new KvClient(`127.0.0.1:${detour.port}`, { timeout: '60s' });
   await writer.addIndex('rank', { fields: ['/team', 'number:/rank'] });
   for (const [rank, name] of ['e', 'a', 'c', 'b', 'd', 'f'].entries()) await put(name, rank + 1);
@@ -53,7 +52,6 @@ afterEach(async () => {
   await Promise.all([kv.close(), writer.close()]);
   detour.end();
 });
-afterAll(() => gateway.close());
 
 async function put(name: string, rank: number, team = 'x'): Promise<number> {
   return (await writer.put(`w/${name}`, { team, rank })).revision;

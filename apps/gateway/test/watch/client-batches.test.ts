@@ -2,9 +2,9 @@
 import 'reflect-metadata';
 import { KvClient, type WatchBatch, type WatchOptions } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests();
 const sent: string[] = [];
 let kv: KvClient;
 
@@ -15,15 +15,13 @@ class RecordingSocket extends WebSocket {
   }
 }
 
-beforeAll(() => gateway.start());
 beforeEach(() => {
   gateway.client.clear();
   sent.length = 0;
-  const address = `127.0.0.1:${gateway.gateway.httpPort}`;
+  const address = gateway.address;
   kv = new KvClient(address, { timeout: '60s', WebSocket: RecordingSocket });
 });
 afterEach(() => kv.close());
-afterAll(() => gateway.close());
 
 async function setPair(n: number): Promise<number> {
   return (await kv.atomic().set('c/host', n).set('c/port', n).commit()).revision;

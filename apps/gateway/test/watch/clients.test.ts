@@ -24,7 +24,7 @@ let token: string;
 
 beforeAll(async () => {
   gateway = await new GatewayHarness().start({}, [], authenticator);
-  writer = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { token: WRITER });
+  writer = new KvClient(gateway.address, { token: WRITER });
 });
 beforeEach(async () => {
   gateway.client.clear();

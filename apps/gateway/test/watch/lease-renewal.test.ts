@@ -4,13 +4,11 @@ import { once } from 'node:events';
 import { type Fetch, KvClient } from '@kvstore/client';
 import { failure } from '@kvstore/contract';
 import { eventually } from '@kvstore/testing';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests();
 
-beforeAll(() => gateway.start());
 afterEach(() => jest.restoreAllMocks());
-afterAll(() => gateway.close());
 
 test('the client renews while the gateway cannot, and gives up if it cannot either', async () => {
   let ownRenewals = 0;
@@ -22,7 +20,7 @@ test('the client renews while the gateway cannot, and gives up if it cannot eith
     ownRenewals++;
     return Response.json({ lease: 1 });
   };
-  const address = `127.0.0.1:${gateway.gateway.httpPort}`;
+  const address = gateway.address;
   await using kv = new KvClient(address, { timeout: '60s', fetch: elsewhere });
   const lease = await kv.lease('3s', { keepAlive: 'connection' });
   const lost = once(lease.signal, 'abort');

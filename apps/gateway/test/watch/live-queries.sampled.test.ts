@@ -8,7 +8,7 @@ import { amount, eventually, forSeeds, longTest } from '@kvstore/testing';
 import { z } from 'zod';
 import { passwordUser, storeRules } from '../../test-support/access-rules.ts';
 import { Detour } from '../../test-support/detour.ts';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 import { openWatches } from '../../test-support/watch-client.ts';
 import { LiveQueryModel } from './live-query-model.test-support.ts';
@@ -19,14 +19,13 @@ const OWNER = { prefix: 'c/', fields: ['/owner'] };
 const OF_ANN = { index: 'owner', eq: ['ann'] };
 const ANN = `Basic ${btoa('ann:secret')}`;
 
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests(userAuthenticator);
 const disconnects: (() => void)[] = [];
 let kv: KvClient;
 
-beforeAll(() => gateway.start({}, [], userAuthenticator(gateway)));
 beforeEach(async () => {
   gateway.client.clear();
-  kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { timeout: '60s' });
+  kv = gateway.connect();
   await kv.put('c/0', { owner: 'bob' });
   await kv.addIndex('owner', OWNER);
 });
@@ -36,7 +35,6 @@ afterEach(async () => {
   for (const disconnect of disconnects.splice(0)) disconnect();
   await kv.close();
 });
-afterAll(() => gateway.close());
 
 /** Resolves when the watch has opened or was refused. */
 async function watch(protocol: Protocol, request: Request) {
@@ -166,7 +164,7 @@ test.each([
   ['lease_only=true', 'needs lease'],
   ['lease=7&lease_only=true&key=a', 'leave out key'],
 ])('a watch with %s is refused: %s', async (query, why) => {
-  const answer = await fetch(`http://127.0.0.1:${gateway.gateway.httpPort}/api/v1/watch/?${query}`);
+  const answer = await fetch(`http://${gateway.address}/api/v1/watch/?${query}`);
   expect(await answer.text()).toContain(why);
 });
 

@@ -1,6 +1,6 @@
 /** The requests that wait for one lock take turns, so a release costs the same however many there are. */
 import 'reflect-metadata';
-import { KvClient } from '@kvstore/client';
+import type { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 
@@ -9,7 +9,7 @@ let kv: KvClient;
 
 beforeAll(async () => {
   await gateway.start();
-  kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { timeout: '60s' });
+  kv = gateway.connect();
 });
 afterEach(() => jest.restoreAllMocks());
 afterAll(async () => {

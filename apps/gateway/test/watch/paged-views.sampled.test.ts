@@ -11,7 +11,7 @@ import { resuming, sharedView } from '@kvstore/client/graphql';
 import { eventually, forSeeds, longTest, some } from '@kvstore/testing';
 import { type Client, createClient } from 'graphql-ws';
 import { Detour } from '../../test-support/detour.ts';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 import { openWatches } from '../../test-support/watch-client.ts';
 
 interface Row {
@@ -38,7 +38,7 @@ const ORDERS: readonly Query[] = [
 ];
 const NEWEST = { index: 'created', reverse: true, limit: 5 };
 
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests();
 const stops: (() => void)[] = [];
 let detour: Detour;
 /** Is never disconnected. */
@@ -47,12 +47,11 @@ let kv: KvClient;
 let graphql: Client;
 let posts: number;
 
-beforeAll(() => gateway.start());
 beforeEach(async () => {
   gateway.client.clear();
   posts = 0;
   detour = await Detour.start(gateway.gateway.httpPort);
-  writer = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { timeout: '60s' });
+  writer = gateway.connect();
   kv = new KvClient(`127.0.0.1:${detour.port}`, { timeout: '60s' });
   graphql = resuming(createClient, { url: `ws://127.0.0.1:${detour.port}/graphql` });
   await writer.addIndex('rank', RANK);
@@ -67,7 +66,6 @@ afterEach(async () => {
   await Promise.all([writer.close(), kv.close(), graphql.dispose()]);
   detour.end();
 });
-afterAll(() => gateway.close());
 
 const VIEWS = {
   websocket: (query: Query): View<Row> => kv.view('p/', query),

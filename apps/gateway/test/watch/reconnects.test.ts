@@ -7,9 +7,9 @@ import { createClient as createSseClient } from 'graphql-sse';
 import { createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
 import { Detour } from '../../test-support/detour.ts';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests();
 let detour: Detour;
 let fault: (() => Promise<string>) | undefined;
 let faultyCalls: number;
@@ -36,7 +36,6 @@ async function interrupt(failure: () => Promise<string>, calls: number): Promise
   fault = undefined;
 }
 
-beforeAll(() => gateway.start());
 beforeEach(async () => {
   gateway.client.clear();
   fault = undefined;
@@ -48,7 +47,6 @@ afterEach(() => {
   jest.restoreAllMocks();
   detour.end();
 });
-afterAll(() => gateway.close());
 
 test.each([
   ['rejects', reject],

@@ -38,7 +38,7 @@ afterAll(async () => {
 });
 
 test('a watch that was open resumes when the limit has room, and a new one is refused', async () => {
-  const url = `http://127.0.0.1:${gateway.gateway.httpPort}`;
+  const url = `http://${gateway.address}`;
   await using kv = new KvClient(url, { headers, WebSocket: LingeringSocket });
   const changes = kv.watch('', { current: true });
   await changes.ready;

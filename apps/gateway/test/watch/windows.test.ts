@@ -3,20 +3,19 @@ import 'reflect-metadata';
 import { KvClient } from '@kvstore/client';
 import { failure } from '@kvstore/contract';
 import { eventually } from '@kvstore/testing';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 import { type Message, type Protocol, type Request, WATCHERS } from './watchers.ts';
 
 const PROTOCOLS = Object.keys(WATCHERS) as readonly Protocol[];
 const LAST_TWO = { prefix: 'm/', limit: 2, reverse: true };
 
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests();
 const disconnects: (() => void)[] = [];
 let kv: KvClient;
 
-beforeAll(() => gateway.start());
 beforeEach(async () => {
   gateway.client.clear();
-  kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { timeout: '60s' });
+  kv = gateway.connect();
   for (const key of ['m/1', 'm/1', 'm/2', 'm/3']) await kv.put(key, 'text');
 });
 afterEach(async () => {
@@ -25,7 +24,6 @@ afterEach(async () => {
   await kv.close();
   await eventually('no window is left', () => windowBytes() === 0);
 });
-afterAll(() => gateway.close());
 
 function windowBytes(): unknown {
   const families = gateway.metrics.families();
@@ -114,7 +112,7 @@ test('equal watches that open at once share one load', async () => {
 test('a view whose window finds no memory within the timeout fails', async () => {
   const { windows } = gateway.gateway.service.watches.memory;
   jest.spyOn(windows, 'hold').mockReturnValue(failure('OVERLOADED', 'The memory is used up.'));
-  await using hurried = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { timeout: '1ms' });
+  await using hurried = new KvClient(gateway.address, { timeout: '1ms' });
   const view = hurried.view('m/', { limit: 2 }).paged();
   disconnects.push(view.subscribe(() => undefined));
   await eventually('the view fails', () => view.getSnapshot().status === 'failed');

@@ -1,17 +1,14 @@
 /** A worker of a queue stops although its watch never opens. */
 import 'reflect-metadata';
-import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
-import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests();
 
-beforeAll(() => gateway.start());
 afterEach(() => jest.restoreAllMocks());
-afterAll(() => gateway.close());
 
 test('a worker stops while it waits for its watch after a lost lock', async () => {
-  await using kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { timeout: '60s' });
+  await using kv = gateway.connect();
   const worker = await kv.queue('q').work(() => undefined, { ttl: '1h', onError: () => undefined });
   const workers = async () => (await kv.keysPage('queues/q/workers/')).items;
   const [first = ''] = await workers();

@@ -1,15 +1,11 @@
 import 'reflect-metadata';
 import { getIntrospectionQuery } from 'graphql';
 import { ask } from '../../../test-support/graphql-client.ts';
-import { GatewayHarness } from '../../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../../test-support/gateway-harness.ts';
 import { DocumentLimits } from './document-limits.ts';
 
-let gateway: GatewayHarness;
+const gateway = gatewayForAllTests();
 
-beforeAll(async () => {
-  gateway = await new GatewayHarness().start();
-});
-afterAll(() => gateway.close());
 beforeEach(() => {
   gateway.client.lastGet = undefined;
   gateway.client.lastWrite = undefined;

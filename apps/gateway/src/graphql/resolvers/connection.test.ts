@@ -1,5 +1,4 @@
 import 'reflect-metadata';
-import { KvClient } from '@kvstore/client';
 import { ask } from '../../../test-support/graphql-client.ts';
 import { GatewayHarness } from '../../../test-support/gateway-harness.ts';
 
@@ -120,7 +119,7 @@ test('with every, the cursor of an entry and the count refer to each Nth key', a
 });
 
 test('the count beside a page leaves out the expired keys that wait for their removal', async () => {
-  await using kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { timeout: '60s' });
+  await using kv = gateway.connect();
   const put = (key: string, ttl: number) =>
     ({ type: 'put', key, value: '{"n":1}', ttl_seconds: ttl }) as const;
   await kv.addIndex('n', { prefix: 'k/', fields: ['number:/n'] });

@@ -1,25 +1,23 @@
 /** Reads that may find nothing, or something outdated, through Apollo Client with its default cache. */
 import 'reflect-metadata';
 import { ApolloClient, gql, HttpLink, InMemoryCache } from '@apollo/client';
-import { KvClient } from '@kvstore/client';
-import { GatewayHarness } from '../../../test-support/gateway-harness.ts';
+import type { KvClient } from '@kvstore/client';
+import { gatewayForAllTests } from '../../../test-support/gateway-harness.ts';
 import { ask } from '../../../test-support/graphql-client.ts';
 
-let gateway: GatewayHarness;
+const gateway = gatewayForAllTests();
 let kv: KvClient;
 let apollo: ApolloClient;
 
 beforeAll(async () => {
-  gateway = await new GatewayHarness().start();
-  kv = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, { timeout: '60s' });
+  kv = gateway.connect();
   await kv.call('IndexAdd', { name: 'from', prefix: 'e/', fields: ['/from'] });
 });
 beforeEach(async () => {
   for (const [from, to] of ['ab', 'bc', 'cd']) await kv.put(`e/${from}`, { from, to });
-  const uri = `http://127.0.0.1:${gateway.gateway.httpPort}/graphql?timeout=60s`;
+  const uri = `http://${gateway.address}/graphql?timeout=60s`;
   apollo = new ApolloClient({ cache: new InMemoryCache(), link: new HttpLink({ uri }) });
 });
-afterAll(() => gateway.close());
 
 interface Page {
   readonly page: {

@@ -2,7 +2,7 @@ import 'reflect-metadata';
 import { Limits } from '@kvstore/contract';
 import { SeededRandom } from '@kvstore/std';
 import { ask } from '../../../test-support/graphql-client.ts';
-import { GatewayHarness } from '../../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../../test-support/gateway-harness.ts';
 
 const FIELDS =
   `__typename id namespace key text value contentType version createRevision modRevision
@@ -31,16 +31,14 @@ interface Page {
   readonly edges: readonly { readonly node: object }[];
 }
 
-let gateway: GatewayHarness;
+const gateway = gatewayForAllTests();
 
 beforeAll(async () => {
-  gateway = await new GatewayHarness().start();
   for (const input of INPUTS) {
     const put = 'mutation ($input: PutInput!) { put(input: $input) { revision } }';
     expect((await ask(gateway, put, { input })).errors).toEqual([]);
   }
 });
-afterAll(() => gateway.close());
 
 test.each(RANGES)(
   '`nodes` equal the entries that the resolvers give `edges` (%s)',

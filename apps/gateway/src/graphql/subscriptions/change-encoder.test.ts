@@ -1,39 +1,34 @@
 /** Subscribers share the execution of a change, and nothing else. */
 import 'reflect-metadata';
-import { KvClient } from '@kvstore/client';
+import type { KvClient } from '@kvstore/client';
 import { createClient as sseClient } from 'graphql-sse';
 import { createClient as socketClient } from 'graphql-ws';
 import { storeRules, usersOf } from '../../../test-support/access-rules.ts';
-import { GatewayHarness, problemOf } from '../../../test-support/gateway-harness.ts';
+import { gatewayForAllTests, problemOf } from '../../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../../test-support/user-authenticator.ts';
 import { ValueRoom } from '../value-room.ts';
 
-const gateway = new GatewayHarness();
+const gateway = gatewayForAllTests(userAuthenticator);
 const ends: (() => unknown)[] = [];
 let admin: KvClient;
 
 const headersOf = (user: string) => ({ authorization: `Basic ${btoa(`${user}:pw`)}` });
 
 beforeAll(async () => {
-  await gateway.start({}, [], userAuthenticator(gateway));
   const roles = ['admin', 'guest'].map((name) => ({
     name,
     permissions: ['kvstore:*', 'cluster:*'],
   }));
   await storeRules(gateway, { roles, users: usersOf(roles) });
-  admin = new KvClient(`127.0.0.1:${gateway.gateway.httpPort}`, {
-    headers: headersOf('admin'),
-    timeout: '60s',
-  });
+  admin = gateway.connect({ headers: headersOf('admin') });
 });
 afterEach(async () => {
   for (const end of ends.splice(0)) await end();
 });
-afterAll(() => gateway.close());
 
 /** Resolves once the subscription is open, with a function that returns the next result. */
 async function subscribe(scheme: 'ws' | 'http', query: string, variables = {}, user = 'admin') {
-  const url = `${scheme}://127.0.0.1:${gateway.gateway.httpPort}/graphql`;
+  const url = `${scheme}://${gateway.address}/graphql`;
   const headers = headersOf(user);
   const results =
     scheme === 'ws'

@@ -5,22 +5,18 @@ import { eventually } from '@kvstore/testing';
 import { type Client, createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
 import { Detour } from '../../../test-support/detour.ts';
-import { GatewayHarness } from '../../../test-support/gateway-harness.ts';
+import { gatewayForAllTests, GatewayHarness } from '../../../test-support/gateway-harness.ts';
 import { ask } from '../../../test-support/graphql-client.ts';
 import { openWatches } from '../../../test-support/watch-client.ts';
 import { SUBSCRIPTIONS_MAX } from './graphql-socket.ts';
 
-let gateway: GatewayHarness;
+const gateway = gatewayForAllTests();
 const ends: (() => unknown)[] = [];
 
-beforeAll(async () => {
-  gateway = await new GatewayHarness().start();
-});
 beforeEach(() => gateway.client.clear());
 afterEach(async () => {
   for (const end of ends.splice(0)) await end();
 });
-afterAll(() => gateway.close());
 
 function connect(port = gateway.gateway.httpPort): Client {
   const client = createClient({
@@ -234,7 +230,7 @@ test('a client that does not read costs no memory, and has missed nothing when i
     }
   }
   const slowClient = createClient({
-    url: `ws://127.0.0.1:${gateway.gateway.httpPort}/graphql`,
+    url: `ws://${gateway.address}/graphql`,
     webSocketImpl: Kept,
   });
   ends.push(() => slowClient.dispose());
@@ -275,7 +271,7 @@ test('the watches of a disconnected client are closed', async () => {
 
 test('a wrong or missing subprotocol is refused with the matching code', async () => {
   for (const protocols of [['graphql-ws'], []]) {
-    const socket = new WebSocket(`ws://127.0.0.1:${gateway.gateway.httpPort}/graphql`, protocols);
+    const socket = new WebSocket(`ws://${gateway.address}/graphql`, protocols);
     expect((await once(socket, 'close'))[0]).toBe(4406);
   }
 });
@@ -292,9 +288,7 @@ test.each([
   [4409, [INIT, SUBSCRIBE, SUBSCRIBE]],
   [4429, [INIT, '{"type": "ping"}', INIT]],
 ])('a violation of the protocol closes the socket with %i: %j', async (code, messages) => {
-  const socket = new WebSocket(`ws://127.0.0.1:${gateway.gateway.httpPort}/graphql`, [
-    'graphql-transport-ws',
-  ]);
+  const socket = new WebSocket(`ws://${gateway.address}/graphql`, ['graphql-transport-ws']);
   const left = [...messages];
   const sendNext = (): void => {
     const message = left.shift();

@@ -2,20 +2,15 @@ import 'reflect-metadata';
 import { eventually } from '@kvstore/testing';
 import { Client as Urql, fetchExchange } from '@urql/core';
 import { createClient } from 'graphql-sse';
-import { GatewayHarness } from '../../../test-support/gateway-harness.ts';
+import { gatewayForAllTests, GatewayHarness } from '../../../test-support/gateway-harness.ts';
 import { ask } from '../../../test-support/graphql-client.ts';
 import { openWatches } from '../../../test-support/watch-client.ts';
 
-let gateway: GatewayHarness;
+const gateway = gatewayForAllTests();
 
-beforeAll(async () => {
-  gateway = await new GatewayHarness().start();
-});
 beforeEach(() => gateway.client.clear());
-afterAll(() => gateway.close());
 
-const urlOf = (harness = gateway) =>
-  `http://127.0.0.1:${harness.gateway.httpPort}/graphql?timeout=60s`;
+const urlOf = (harness = gateway) => `http://${harness.address}/graphql?timeout=60s`;
 const results = (query: string) => createClient({ url: urlOf() }).iterate({ query });
 const WATCH = 'subscription { watch(prefix: "a") { events { text } } }';
 const changeOf = (...texts: string[]) => ({

@@ -2,18 +2,14 @@ import 'reflect-metadata';
 import { conditionFailed } from '@kvstore/contract';
 import { nodeId } from '@kvstore/std';
 import {
-  GatewayHarness,
+  gatewayForAllTests,
   problemOf,
   type RequestOptions,
 } from '../../../test-support/gateway-harness.ts';
 
 const BASE = '/api/v1/admin';
-let gateway: GatewayHarness;
+const gateway = gatewayForAllTests();
 
-beforeAll(async () => {
-  gateway = await new GatewayHarness().start();
-});
-afterAll(() => gateway.close());
 afterEach(() => {
   gateway.client.failing = undefined;
   gateway.client.lastMemberRequest = undefined;

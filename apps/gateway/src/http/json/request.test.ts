@@ -1,12 +1,7 @@
 import 'reflect-metadata';
-import { GatewayHarness, problemOf } from '../../../test-support/gateway-harness.ts';
+import { gatewayForAllTests, problemOf } from '../../../test-support/gateway-harness.ts';
 
-let gateway: GatewayHarness;
-
-beforeAll(async () => {
-  gateway = await new GatewayHarness().start();
-});
-afterAll(() => gateway.close());
+const gateway = gatewayForAllTests();
 
 const post = (path: string, body: string | Uint8Array, headers: Record<string, string> = {}) =>
   gateway.request(`/api/v1/${path}`, { method: 'POST', body, headers });

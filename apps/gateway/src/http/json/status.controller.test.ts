@@ -1,14 +1,8 @@
 import 'reflect-metadata';
 import type { NodeStatus } from '@kvstore/cluster-client';
-import { GatewayHarness, problemOf } from '../../../test-support/gateway-harness.ts';
+import { gatewayForAllTests, problemOf } from '../../../test-support/gateway-harness.ts';
 
-let gateway: GatewayHarness;
-
-beforeAll(async () => {
-  gateway = await new GatewayHarness().start();
-});
-
-afterAll(() => gateway.close());
+const gateway = gatewayForAllTests();
 
 test('the status is JSON with a request id, for any client that accepts it', async () => {
   for (const accept of ['*/*', 'application/json', 'text/html, application/*;q=0.5']) {

@@ -1,6 +1,6 @@
 import 'reflect-metadata';
 import { on, once } from 'node:events';
-import { GatewayHarness } from '../../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../../test-support/gateway-harness.ts';
 
 const LONG = 'é'.repeat(40_001);
 /** Key, content type, stored text, and the member `json` if the value is inlined. */
@@ -20,14 +20,12 @@ const EXPECTED = VALUES.map(([, , value, json]) =>
   json === undefined ? { value, encoding: 'utf8' } : { json },
 );
 
-let gateway: GatewayHarness;
+const gateway = gatewayForAllTests();
 
 beforeAll(async () => {
-  gateway = await new GatewayHarness().start();
   for (const [key, type, text] of VALUES)
     await gateway.put(`/api/v1/keys/v/${key}`, text, { 'content-type': type });
 });
-afterAll(() => gateway.close());
 
 /** The value members of all entries in these lines of JSON. */
 function valuesIn(lines: string): object[] {
@@ -51,10 +49,7 @@ test.each([
   ['batch/get?', post({ keys: KEYS })],
   ['transaction?', post({ operations: KEYS.map((key) => ({ type: 'get', key })) })],
 ])('%svalues=json inlines exactly the valid JSON values (%#)', async (path, init) => {
-  const answer = await fetch(
-    `http://127.0.0.1:${gateway.gateway.httpPort}/api/v1/${path}values=json`,
-    init,
-  );
+  const answer = await fetch(`http://${gateway.address}/api/v1/${path}values=json`, init);
   expect(valuesIn(await answer.text())).toEqual(EXPECTED);
 });
 
@@ -67,7 +62,7 @@ test('numbers keep their digits, and another form is refused', async () => {
 });
 
 test('watches of one key get their own forms of a change', async () => {
-  const address = `127.0.0.1:${gateway.gateway.httpPort}/api/v1/watch`;
+  const address = `${gateway.address}/api/v1/watch`;
   const stream = await fetch(`http://${address}/w?values=json`);
   const socket = new WebSocket(`ws://${address}`);
   const messages = on(socket, 'message');

@@ -4,7 +4,11 @@ import { request as httpRequest } from 'node:http';
 import { gzipSync } from 'node:zlib';
 import { failure } from '@kvstore/contract';
 import { crc32c } from '@kvstore/std';
-import { GatewayHarness, type HttpEdge, problemOf } from '../../../test-support/gateway-harness.ts';
+import {
+  gatewayForAllTests,
+  type HttpEdge,
+  problemOf,
+} from '../../../test-support/gateway-harness.ts';
 
 const KEYS = '/api/v1/keys/';
 const MIB = 1024 * 1024;
@@ -22,11 +26,7 @@ const digest = (bytes: Uint8Array): string => createHash('sha256').update(bytes)
 const checksum = (bytes: Uint8Array): string =>
   `crc32c:${crc32c(bytes).toString(16).padStart(8, '0')}`;
 
-let gateway: GatewayHarness;
-beforeAll(async () => {
-  gateway = await new GatewayHarness().start();
-});
-afterAll(() => gateway.close());
+const gateway = gatewayForAllTests();
 beforeEach(() => gateway.client.clear());
 
 test.each([320 * 1024 + 1, 512 * 1024, 3 * MIB + 7, 16 * MIB])(

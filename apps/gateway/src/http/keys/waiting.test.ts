@@ -1,17 +1,17 @@
 /** `GET /keys/{key}?wait=` with `If-None-Match`, for clients that can only send simple requests. */
 import 'reflect-metadata';
-import { GatewayHarness, type HttpEdge, problemOf } from '../../../test-support/gateway-harness.ts';
+import {
+  gatewayForAllTests,
+  type HttpEdge,
+  problemOf,
+} from '../../../test-support/gateway-harness.ts';
 
-let gateway: GatewayHarness;
+const gateway = gatewayForAllTests();
 
-beforeAll(async () => {
-  gateway = await new GatewayHarness().start();
-});
 beforeEach(async () => {
   gateway.client.clear();
   await gateway.put('/api/v1/keys/k', 'old');
 });
-afterAll(() => gateway.close());
 
 const KEY = '/api/v1/keys/k';
 const seen = { headers: { 'if-none-match': '"1"' } };

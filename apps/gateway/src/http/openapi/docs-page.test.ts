@@ -1,14 +1,9 @@
 import 'reflect-metadata';
 import { gunzipSync } from 'node:zlib';
 import { Browser, browserPath } from '../../../test-support/browser.ts';
-import { GatewayHarness, problemOf } from '../../../test-support/gateway-harness.ts';
+import { gatewayForAllTests, problemOf } from '../../../test-support/gateway-harness.ts';
 
-let gateway: GatewayHarness;
-
-beforeAll(async () => {
-  gateway = await new GatewayHarness().start();
-});
-afterAll(() => gateway.close());
+const gateway = gatewayForAllTests();
 
 test('the page runs only scripts that its answer names, and loads its files from the gateway', async () => {
   const [page, again] = [await gateway.request('/docs'), await gateway.request('/docs')];
@@ -40,7 +35,7 @@ test.each(['package.json', '..%2Fpackage.json', 'toString', ''])(
   async () => {
     const browser = await Browser.start();
     try {
-      const origin = `http://127.0.0.1:${gateway.gateway.httpPort}`;
+      const origin = `http://${gateway.address}`;
       await browser.open(`${origin}/docs`);
       const put = await browser.evaluate(execute('Keys-Put'));
       expect(put).toMatch(/^201[^]*"version": 1/);

@@ -5,16 +5,14 @@ import { operationNames } from '@kvstore/api';
 import type { StorageStatus } from '@kvstore/contract';
 import type { NodeId } from '@kvstore/std';
 import { Documented } from '../../../test-support/documented.ts';
-import { GatewayHarness } from '../../../test-support/gateway-harness.ts';
+import { gatewayForAllTests } from '../../../test-support/gateway-harness.ts';
 
-let gateway: GatewayHarness;
+const gateway = gatewayForAllTests();
 let documented: Documented;
 
 beforeAll(async () => {
-  gateway = await new GatewayHarness().start();
   documented = await Documented.of(gateway);
 });
-afterAll(() => gateway.close());
 
 const routesOf = ({ paths }: Documented): readonly string[] =>
   Object.entries(paths).flatMap(([path, item]) =>

@@ -11,7 +11,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
 
   beforeAll(async () => {
     gateway = await new GatewayHarness().start();
-    origin = `http://127.0.0.1:${gateway.gateway.httpPort}`;
+    origin = `http://${gateway.address}`;
     browser = await Browser.start();
   });
 

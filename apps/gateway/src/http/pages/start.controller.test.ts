@@ -2,17 +2,11 @@ import 'reflect-metadata';
 import { gunzipSync } from 'node:zlib';
 import {
   BROWSER_ACCEPT,
-  GatewayHarness,
+  gatewayForAllTests,
   problemOf,
 } from '../../../test-support/gateway-harness.ts';
 
-let gateway: GatewayHarness;
-
-beforeAll(async () => {
-  gateway = await new GatewayHarness().start();
-});
-
-afterAll(() => gateway.close());
+const gateway = gatewayForAllTests();
 
 test.each([BROWSER_ACCEPT, 'text/html', 'application/json;q=0.5, text/html'])(
   'a browser that accepts %s gets a page, whose links lead to what they say',

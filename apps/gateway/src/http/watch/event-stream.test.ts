@@ -6,21 +6,17 @@ import { failure } from '@kvstore/contract';
 import type { HttpReply, HttpRequest } from '@kvstore/nest-kit';
 import type { Revision } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
-import { GatewayHarness, problemOf } from '../../../test-support/gateway-harness.ts';
+import { gatewayForAllTests, problemOf } from '../../../test-support/gateway-harness.ts';
 import { countOwnReads } from '../../../test-support/watch-client.ts';
 import { EventStream } from './event-stream.ts';
 
-let gateway: GatewayHarness;
+const gateway = gatewayForAllTests();
 const open: IncomingMessage[] = [];
 
-beforeAll(async () => {
-  gateway = await new GatewayHarness().start();
-});
 beforeEach(() => gateway.client.clear());
 afterEach(() => {
   for (const response of open.splice(0)) response.destroy();
 });
-afterAll(() => gateway.close());
 
 interface Event {
   readonly id: string;

@@ -2,21 +2,17 @@ import 'reflect-metadata';
 import { Duplex } from 'node:stream';
 import { failure } from '@kvstore/contract';
 import { eventually } from '@kvstore/testing';
-import { GatewayHarness } from '../../../test-support/gateway-harness.ts';
+import { gatewayForAllTests, GatewayHarness } from '../../../test-support/gateway-harness.ts';
 import { openWatches, type Told, WatchClient } from '../../../test-support/watch-client.ts';
 import { SUBSCRIPTIONS_MAX } from './watch-socket.ts';
 
-let gateway: GatewayHarness;
+const gateway = gatewayForAllTests();
 const clients: WatchClient[] = [];
 
-beforeAll(async () => {
-  gateway = await new GatewayHarness().start();
-});
 beforeEach(() => gateway.client.clear());
 afterEach(() => {
   for (const client of clients.splice(0)) client.socket.terminate();
 });
-afterAll(() => gateway.close());
 
 async function connect(): Promise<WatchClient> {
   const client = await WatchClient.open(gateway.gateway.httpPort);

@@ -22,7 +22,7 @@ afterEach(() => gateway?.close());
 
 test('a page of another origin opens no connection, unless its origin is allowed', async () => {
   gateway = await new GatewayHarness().start({}, [PAGE]);
-  const own = `http://127.0.0.1:${gateway.gateway.httpPort}`;
+  const own = `http://${gateway.address}`;
   for (const [status, headers] of [
     [101, {}],
     [101, { origin: PAGE }],
@@ -44,7 +44,7 @@ test('a page of another origin opens no connection, unless its origin is allowed
 });
 
 async function statusOf(path: string, headers: Record<string, string>): Promise<number> {
-  const socket = new WebSocket(`ws://127.0.0.1:${gateway.gateway.httpPort}${path}`, [], {
+  const socket = new WebSocket(`ws://${gateway.address}${path}`, [], {
     headers,
   });
   try {
