@@ -8,7 +8,7 @@ import {
   needsCompose,
   OVERLAYS,
 } from '../test/compose/compose-config.ts';
-import { temporaryDirectory } from '../test/support/temporary-directory.ts';
+import { directoryForEachTest } from '../test/support/test-directory.ts';
 
 const root = join(import.meta.dirname, '..');
 const EXAMPLE = readFileSync(join(root, '.env.example'), 'utf8');
@@ -27,13 +27,11 @@ test('a variable that is also a setting is quoted, for podman-compose 1.6', () =
 });
 
 describe('the Compose files', () => {
-  let directory: ReturnType<typeof temporaryDirectory>;
+  const directory = directoryForEachTest();
   beforeAll(needsCompose);
   beforeEach(() => {
-    directory = temporaryDirectory();
     copyProject(directory.path);
   });
-  afterEach(() => directory.remove());
 
   const write = (file: string, text: string) => writeFileSync(join(directory.path, file), text);
   const resolve = (shell = {}) =>

@@ -1,6 +1,6 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { directoryForEachTest } from '../../test/support/test-directory.ts';
 import { type Work, works } from '../load/works.ts';
 import { type Figures, type Run, writePages } from './pages.ts';
 import type { Row, Side } from './pair-summary.ts';
@@ -73,21 +73,19 @@ const figures: Figures = {
   ],
 };
 
-let root: string;
-const read = (name: string): string => readFileSync(join(root, name), 'utf8');
+const root = directoryForEachTest();
+const read = (name: string): string => readFileSync(join(root.path, name), 'utf8');
 const squeezed = (name: string): string => read(name).replaceAll(/ +/g, ' ');
 
 beforeEach(() => {
-  root = mkdtempSync(join(tmpdir(), 'kv-pages-'));
-  mkdirSync(join(root, 'docs/internals'), { recursive: true });
+  mkdirSync(join(root.path, 'docs/internals'), { recursive: true });
   for (const name of PAGES) {
-    writeFileSync(join(root, name), readFileSync(join(import.meta.dirname, '../..', name)));
+    writeFileSync(join(root.path, name), readFileSync(join(import.meta.dirname, '../..', name)));
   }
 });
-afterEach(() => rmSync(root, { recursive: true }));
 
 test('the page gets every workload, layout and network, including those that etcd wins', () => {
-  writePages(figures, root);
+  writePages(figures, root.path);
   const page = squeezed('docs/internals/benchmarks.md');
   expect(page).toContain('| `rest-put` | `json:128` | 2,000/1,000 | 2.00 (2.00–2.00) | 9/9 |');
   expect(page).toContain('| `grpc-put` | `json:128` | 3,000/4,000 | 0.75 (0.75–0.75) |');
@@ -97,13 +95,13 @@ test('the page gets every workload, layout and network, including those that etc
 });
 
 test('the README gets the wins and losses of the first run, and the idle memory', () => {
-  writePages(figures, root);
+  writePages(figures, root.path);
   const facts = ['| GraphQL get | 0.5 | 1.5 |', '330 MB', '50 MB'];
   for (const fact of facts) expect(squeezed('README.md')).toContain(fact);
 });
 
 test('the page names the commit, machine, versions and warnings', () => {
-  writePages(figures, root);
+  writePages(figures, root.path);
   const facts = ['abc1234', 'Some CPU', 'v24.0.0', 'etcd 3.5.0', '3 requests failed'];
   for (const fact of facts) expect(read('docs/internals/benchmarks.md')).toContain(fact);
 });
@@ -111,15 +109,15 @@ test('the page names the commit, machine, versions and warnings', () => {
 test('a run replaces the figures of the last one, and nothing around them', () => {
   const around = (name: string) => read(name).split(/<!-- figures -->[^]*<!-- \/figures -->/);
   const before = PAGES.map(around);
-  writePages(figures, root);
-  writePages({ ...figures, commit: 'def5678' }, root);
+  writePages(figures, root.path);
+  writePages({ ...figures, commit: 'def5678' }, root.path);
   expect(PAGES.map(around)).toEqual(before);
   expect(read('docs/internals/benchmarks.md')).not.toContain('abc1234');
 });
 
 test('when a page lacks its markers, neither page is changed', () => {
-  writeFileSync(join(root, 'README.md'), '# KVStore\n');
+  writeFileSync(join(root.path, 'README.md'), '# KVStore\n');
   const before = PAGES.map(read);
-  expect(() => writePages(figures, root)).toThrow('README.md lacks');
+  expect(() => writePages(figures, root.path)).toThrow('README.md lacks');
   expect(PAGES.map(read)).toEqual(before);
 });

@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { typeErrors } from '../deploy/type-errors.ts';
 import { root } from '../support/member.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 import { firedAlerts } from './evaluation.ts';
 import { fileOf, type Recording, SCRAPE_SECONDS } from './recording.ts';
 import { metricsIn, promtool, rules, RULES_FILE } from './rules.ts';
@@ -18,9 +18,7 @@ const dashboard = JSON.parse(read('deploy/grafana/kvstore.json')) as {
   readonly panels: readonly { readonly targets?: readonly { readonly expr: string }[] }[];
 };
 const queries = dashboard.panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr));
-const directory = temporaryDirectory();
-
-afterAll(() => directory.remove());
+const directory = directoryForAllTests();
 
 /** Writes the document as JSON, which is also valid YAML. */
 function fileWith(document: object): string {

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CLI_MAIN } from '../support/command-line.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 
 const LINE =
   'operator --name=a --namespace=b --endpoint=http://store.invalid:1 --token-file=missing';
@@ -12,8 +12,7 @@ const KUBECONFIG = JSON.stringify({
   clusters: [{ name: 'a', cluster: { server: 'https://kubernetes.invalid' } }],
   contexts: [{ name: 'a', context: { cluster: 'a' } }],
 });
-const home = temporaryDirectory();
-afterAll(() => home.remove());
+const home = directoryForAllTests();
 
 test.each([
   [[], /no Kubernetes cluster is configured .* --kubeconfig/],

@@ -9,12 +9,12 @@ import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
 import type { ConfigMap } from 'kubernetes-types/core/v1.js';
 import { parse, stringify } from 'yaml';
 import { eventually } from '@kvstore/testing';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 import { manifest } from './manifests.ts';
 import { type CertificateSpec, type PodProcess, Pods } from './pods.ts';
 
 const NAMES = ['kvstore-0', 'kvstore-1', 'kvstore-2'];
-const directory = temporaryDirectory();
+const directory = directoryForAllTests();
 const pods = new Pods(directory.path);
 const running: Record<string, PodProcess> = {};
 const secrets = { 'cluster-secret': randomUUID(), token: randomUUID() };
@@ -27,7 +27,6 @@ beforeEach(() => {
   pods.output = '';
 });
 afterEach(() => Promise.all(Object.keys(running).map(loseVolume)));
-afterAll(() => directory.remove());
 
 async function loseVolume(pod: string): Promise<void> {
   await running[pod]!.stop('SIGKILL');

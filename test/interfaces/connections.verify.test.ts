@@ -3,15 +3,14 @@ import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { connect, type Socket } from 'node:net';
 import { killLeftovers, Member } from '../support/member.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 
 /** What an HTTP/2 client begins with: the preface, and empty settings. */
 const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0';
 const REQUEST = 'GET /api/v1/keys/missing HTTP/1.1\r\nHost: test\r\n\r\n';
 
-const directory = temporaryDirectory();
+const directory = directoryForAllTests();
 afterEach(() => killLeftovers());
-afterAll(() => directory.remove());
 
 const start = (...args: readonly string[]) => Member.start({ dataDir: directory.path, args });
 

@@ -5,13 +5,9 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, longTest } from '@kvstore/testing';
 import { startStore } from '../../clients/typescript/testing/start-store.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { directoryForEachTest } from '../support/test-directory.ts';
 
-let directory: ReturnType<typeof temporaryDirectory>;
-beforeEach(() => {
-  directory = temporaryDirectory();
-});
-afterEach(() => directory.remove());
+const directory = directoryForEachTest();
 
 /** A program that starts a store, writes to it and runs `rest`. Its temporary files are in `directory`. */
 async function programWith(rest: string) {

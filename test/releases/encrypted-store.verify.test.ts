@@ -5,11 +5,11 @@ import { StoreEncryption } from '@kvstore/sqlite';
 import { KEY_RULES } from '@kvstore/state-machine';
 import { logIndex } from '@kvstore/std';
 import { filesMatching, MemoryKeyring } from '@kvstore/testing';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 import { unpackStore } from './fixtures.ts';
 import { openStore } from './open-store.ts';
 
-const directory = temporaryDirectory();
+const directory = directoryForAllTests();
 const root = join(directory.path, 'data/standalone');
 const storage = join(root, 'storage');
 const keyring = new MemoryKeyring();
@@ -42,7 +42,6 @@ beforeAll(async () => {
   await new StoreEncryption(store, keyring, () => []).reseal();
   await store.close();
 });
-afterAll(() => directory.remove());
 
 test('no file has plain text, and the content is the same', async () => {
   expect(before.plain).toContain(join(storage, 'g0/manifest.db'));

@@ -13,18 +13,17 @@ import { eachLayout, LAYOUTS } from '../support/cluster.ts';
 import { fakeClock, setFakeClock } from '../support/host/faketime.ts';
 import { installedPackage, runInstalled, startInstalled } from '../support/installed-package.ts';
 import { killLeftovers } from '../support/member.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 
 const MONTH_MS = 30 * DAY_MS;
 const WAIT_MS = 60_000;
 const shared = new SharedSite();
-const directory = temporaryDirectory();
+const directory = directoryForAllTests();
 
 afterEach(async () => {
   await killLeftovers();
   await shared.stop();
 });
-afterAll(() => directory.remove());
 
 const clientOf = (url: string) => new KvClient(url, { timeout: '60s' });
 

@@ -1,21 +1,21 @@
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { type Config, RESTORING_FOLDER } from '@kvstore/config';
 import type { StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { sealSecret } from '@kvstore/process';
+import { directoryForEachTest } from '../../../test/support/test-directory.ts';
 import { acceptInvitation } from './accept-invitation.ts';
 
 const FIRST = 'a'.repeat(32);
 const SECOND = 'b'.repeat(32);
 const log = { event: () => undefined } as unknown as KvLogger;
 
-let dataDir: string;
+const dataDir = directoryForEachTest();
 let shown: (string | undefined)[];
 /** The status of the next answer. 0 closes the connection without one. */
 let answer: () => number;
@@ -29,16 +29,14 @@ const inviter = createServer((request, response) => {
 beforeAll(() => once(inviter.listen(0, '127.0.0.1'), 'listening'));
 afterAll(() => once(inviter.close(), 'close'));
 beforeEach(() => {
-  dataDir = mkdtempSync(join(tmpdir(), 'kvstore-invitation-'));
   shown = [];
   answer = () => 401;
 });
-afterEach(() => rmSync(dataDir, { recursive: true }));
 
 function joinWith(tokens: string | undefined): Promise<void> {
-  const authTokenFile = join(dataDir, 'token');
+  const authTokenFile = join(dataDir.path, 'token');
   if (tokens !== undefined) writeFileSync(authTokenFile, tokens);
-  const config = { dataDir, authTokenFile, host: '127.0.0.1' } as Config;
+  const config = { dataDir: dataDir.path, authTokenFile, host: '127.0.0.1' } as Config;
   const { port } = inviter.address() as AddressInfo;
   return acceptInvitation({ config, log }, [`http://127.0.0.1:${port}`]);
 }
@@ -65,7 +63,7 @@ test.each([
 ])('%s that begins during the invitation prevents the join', async (_, folder) => {
   await using gateway = createServer((request, response) => {
     if (request.method === 'GET') return void response.end();
-    mkdirSync(join(dataDir, folder), { recursive: true });
+    mkdirSync(join(dataDir.path, folder), { recursive: true });
     json(request).then(
       (body) => {
         const sealed = sealSecret((body as { public_key: string }).public_key, Buffer.from(FIRST));
@@ -77,10 +75,10 @@ test.each([
     );
   });
   await once(gateway.listen(0, '127.0.0.1'), 'listening');
-  const config = { dataDir, host: '127.0.0.1', linkPort: 0 } as Config;
+  const config = { dataDir: dataDir.path, host: '127.0.0.1', linkPort: 0 } as Config;
   const address = `http://127.0.0.1:${(gateway.address() as AddressInfo).port}`;
-  await expect(acceptInvitation({ config, log }, [address])).rejects.toThrow(dataDir);
-  expect(readdirSync(dataDir)).not.toContain('node-2');
+  await expect(acceptInvitation({ config, log }, [address])).rejects.toThrow(dataDir.path);
+  expect(readdirSync(dataDir.path)).not.toContain('node-2');
 });
 
 const ATTEMPT_S = 25;

@@ -1,10 +1,9 @@
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { directoryForAllTests } from '../../../test/support/test-directory.ts';
 import { leftoversOf } from './leftovers.ts';
 
-const dataDir = mkdtempSync(join(tmpdir(), 'kvstore-leftovers-'));
-afterAll(() => rmSync(dataDir, { recursive: true }));
+const dataDir = directoryForAllTests();
 
 test('folders that a rebuild, a recovery or a removal has set aside are leftovers, and live data is not', () => {
   const leftovers = [
@@ -13,9 +12,9 @@ test('folders that a rebuild, a recovery or a removal has set aside are leftover
     'removed/node-3-2026',
   ];
   for (const folder of [...leftovers, 'node-1/storage/g0', 'node-2/storage/g0.aside-1']) {
-    mkdirSync(join(dataDir, folder), { recursive: true });
+    mkdirSync(join(dataDir.path, folder), { recursive: true });
   }
-  expect(leftoversOf({ dataPath: join(dataDir, 'node-1'), group: 'g0' })).toEqual(
-    leftovers.map((folder) => join(dataDir, folder)),
+  expect(leftoversOf({ dataPath: join(dataDir.path, 'node-1'), group: 'g0' })).toEqual(
+    leftovers.map((folder) => join(dataDir.path, folder)),
   );
 });

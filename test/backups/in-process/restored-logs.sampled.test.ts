@@ -24,7 +24,7 @@ import {
 } from '@kvstore/std';
 import { realClock, realTimers, some } from '@kvstore/testing';
 import { openFileStore } from '../../support/stored/file-store.ts';
-import { temporaryDirectory } from '../../support/temporary-directory.ts';
+import { directoryForEachTest } from '../../support/test-directory.ts';
 
 const LOGS = join(import.meta.dirname, '../../releases/testdata/feature-levels');
 const NAMESPACES = ['default', 'other'];
@@ -45,11 +45,7 @@ interface Backup {
   readonly steps: number;
 }
 
-let directory: ReturnType<typeof temporaryDirectory>;
-beforeEach(() => {
-  directory = temporaryDirectory();
-});
-afterEach(() => directory.remove());
+const directory = directoryForEachTest();
 
 function entriesOf(name: string): readonly LogEntry[] {
   const reader = new ByteReader(gunzipSync(readFileSync(join(LOGS, `${name}.log.gz`))));

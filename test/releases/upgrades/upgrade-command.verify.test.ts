@@ -4,10 +4,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster, killLeftoverClusters } from '../../support/cluster.ts';
 import { root } from '../../support/member.ts';
+import { directoryForAllTests } from '../../support/test-directory.ts';
 import { Writers } from '../../support/workloads/writers.ts';
-import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
-const directory = temporaryDirectory();
+const directory = directoryForAllTests();
 /** A checkout below `dist`, so that it can resolve the project's packages. */
 let checkout: string;
 
@@ -18,7 +18,6 @@ afterEach(async () => {
   await killLeftoverClusters();
   rmSync(checkout, { recursive: true });
 });
-afterAll(() => directory.remove());
 
 const pidsOf = (cluster: Cluster): ReadonlyMap<string, number> =>
   new Map(cluster.file.processes.map(({ name, pid }) => [name, pid]));

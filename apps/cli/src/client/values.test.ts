@@ -1,17 +1,16 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliCompressSync, constants, gzipSync, zstdCompressSync } from 'node:zlib';
 import { Entry } from '@kvstore/client';
+import { directoryForAllTests } from '../../../../test/support/test-directory.ts';
 import { decompressedBytes, decompressedStream, readObject } from './values.ts';
 
 describe('JSON of the command line', () => {
-  const directory = mkdtempSync(join(tmpdir(), 'kvstore-'));
-  afterAll(() => rmSync(directory, { recursive: true }));
+  const directory = directoryForAllTests();
 
   function read(content: string | Uint8Array): Promise<object> {
-    writeFileSync(join(directory, 'file'), content);
-    return readObject(`@${join(directory, 'file')}`, 'it');
+    writeFileSync(join(directory.path, 'file'), content);
+    return readObject(`@${join(directory.path, 'file')}`, 'it');
   }
 
   test('is read from UTF-8 and UTF-16 with a byte-order mark', async () => {

@@ -1,30 +1,25 @@
 import { spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadConfig } from '@kvstore/config';
 import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { needsNatsServer } from '@kvstore/testing';
+import { directoryForEachTest } from '../../../../test/support/test-directory.ts';
 import { configure } from './configure.ts';
 
-let to: string;
-
-beforeEach(() => {
-  to = mkdtempSync(join(tmpdir(), 'kvstore-configure-'));
-});
-afterEach(() => rmSync(to, { recursive: true }));
+const to = directoryForEachTest();
 
 const THREE = ['node-1=10.0.0.1', 'node-2=10.0.0.2', 'node-3=10.0.0.3'];
-const run = (...words: readonly string[]): string => configure(['--to', to, ...words]);
-const read = (path: string): string => readFileSync(join(to, path), 'utf8');
+const run = (...words: readonly string[]): string => configure(['--to', to.path, ...words]);
+const read = (path: string): string => readFileSync(join(to.path, path), 'utf8');
 
 /** Loads the configuration as a process started in that machine's folder would. */
 async function configOf(address: string, app: string) {
   const outcome = await loadConfig(FEATURE_OPTIONS, {
     argv: ['--config', `${app}.yaml`],
     env: {},
-    readFile: (path) => readFileSync(join(to, address, path)),
+    readFile: (path) => readFileSync(join(to.path, address, path)),
     exists: () => false,
   });
   if (outcome.kind !== 'config') throw new Error(outcome.kind);
@@ -40,10 +35,10 @@ function natsVerdict(path: string): readonly [number | null, string] {
 
 test('each machine gets configuration files that its processes accept', async () => {
   expect(run(...THREE, 'gateway-4=10.0.0.4', '--cluster', 'shop').split('\n')).toEqual([
-    `${to}/10.0.0.1  node-1, gateway-1`,
-    `${to}/10.0.0.2  node-2, gateway-2`,
-    `${to}/10.0.0.3  node-3, gateway-3`,
-    `${to}/10.0.0.4  gateway-4`,
+    `${to.path}/10.0.0.1  node-1, gateway-1`,
+    `${to.path}/10.0.0.2  node-2, gateway-2`,
+    `${to.path}/10.0.0.3  node-3, gateway-3`,
+    `${to.path}/10.0.0.4  gateway-4`,
     '',
   ]);
   const natsUrl = [2, 1, 3].map((i) => `nats://10.0.0.${i}:4222`);
@@ -60,14 +55,14 @@ test('each machine gets configuration files that its processes accept', async ()
     });
   }
   expect(await configOf('10.0.0.4', 'gateway')).toMatchObject({ gatewayName: 'gateway-4' });
-  expect(readdirSync(join(to, '10.0.0.4'))).not.toContain('nats.conf');
+  expect(readdirSync(join(to.path, '10.0.0.4'))).not.toContain('nats.conf');
 });
 
 test('with --layout nodes, each node is one process with direct links to the others', async () => {
   expect(run(...THREE, 'gateway-4=10.0.0.4', '--layout', 'nodes', '--token', '--tls')).toMatch(
     /node-3, gateway-3\n.*gateway-4\nOne process for each node .*--layout services changes that\n$/,
   );
-  const files = readdirSync(join(to, '10.0.0.2'));
+  const files = readdirSync(join(to.path, '10.0.0.2'));
   expect(files.filter((name) => name.endsWith('.yaml'))).toEqual(['node.yaml']);
   expect(await configOf('10.0.0.2', 'node')).toMatchObject({
     nodeId: 'node-2',
@@ -107,13 +102,13 @@ test('the layout persists between runs, and changing it keeps names and secrets 
   });
   run('--without', 'node-4');
   expect(run('--layout', 'services')).toContain('systemctl disable --now kvstore@node\n');
-  expect(readdirSync(join(to, '10.0.0.1'))).not.toContain('node.yaml');
+  expect(readdirSync(join(to.path, '10.0.0.1'))).not.toContain('node.yaml');
   expect([secrets(), read('10.0.0.1/consensus.yaml'), read('10.0.0.1/nats.conf')]).toEqual(before);
 });
 
 test('backups are made on the machine that is named, and its nats-servers let the service in', async () => {
   run(...THREE);
-  expect(readdirSync(join(to, '10.0.0.2'))).not.toContain('backup-service.yaml');
+  expect(readdirSync(join(to.path, '10.0.0.2'))).not.toContain('backup-service.yaml');
   expect(run('--backup', 'node-2')).toContain('10.0.0.2  node-2, gateway-2, backup-1\n');
   expect(await configOf('10.0.0.2', 'backup-service')).toMatchObject({
     backupName: 'backup-1',
@@ -137,7 +132,7 @@ test('all gateways ask for one token, which can be changed in its file', async (
     expect(read(`${address}/auth-token`)).toBe(token);
   }
   expect((await configOf('10.0.0.1', 'storage')).authTokenFile).toBeUndefined();
-  writeFileSync(join(to, 'secrets/auth-token'), `${token}\n${'b'.repeat(64)}\n`);
+  writeFileSync(join(to.path, 'secrets/auth-token'), `${token}\n${'b'.repeat(64)}\n`);
   run();
   expect(read('10.0.0.4/auth-token').split('\n')).toEqual([token, 'b'.repeat(64)]);
 });
@@ -163,16 +158,19 @@ test('with --tls each machine has a certificate for its address, reissued by eac
   expect(certificateOf('10.0.0.4').verify(authority.publicKey)).toBe(true);
   expect(certificateOf('10.0.0.2').serialNumber).not.toBe(before.serialNumber);
 
-  const path = join(to, '10.0.0.2/nats.conf');
+  const path = join(to.path, '10.0.0.2/nats.conf');
   // Replace the paths of the target machine with local ones.
-  writeFileSync(path, read('10.0.0.2/nats.conf').replaceAll('/etc/kvstore', join(to, '10.0.0.2')));
+  writeFileSync(
+    path,
+    read('10.0.0.2/nats.conf').replaceAll('/etc/kvstore', join(to.path, '10.0.0.2')),
+  );
   expect(natsVerdict(path)).toEqual([0, expect.stringContaining('is valid')]);
 });
 
 test('nats-server accepts its configuration, which has room for the archived log', async () => {
   run(...THREE);
   for (const address of ['10.0.0.1', '10.0.0.3']) {
-    const verdict = natsVerdict(join(to, address, 'nats.conf'));
+    const verdict = natsVerdict(join(to.path, address, 'nats.conf'));
     expect(verdict).toEqual([0, expect.stringContaining('is valid')]);
   }
   const [, bytes] = /max_file_store: (\d+)/.exec(read('10.0.0.1/nats.conf')) ?? [];
@@ -181,7 +179,9 @@ test('nats-server accepts its configuration, which has room for the archived log
 
 test('the generated files are readable only by their owner', () => {
   run(...THREE);
-  const all = readdirSync(to, { recursive: true }).map((path) => statSync(join(to, String(path))));
+  const all = readdirSync(to.path, { recursive: true }).map((path) =>
+    statSync(join(to.path, String(path))),
+  );
   expect(all.filter(({ mode }) => (mode & 0o077) !== 0)).toEqual([]);
 });
 
@@ -190,8 +190,8 @@ test('a second run keeps the secrets, and picks up those that were changed', asy
   const before = read('10.0.0.1/nats.conf');
   run();
   expect(read('10.0.0.1/nats.conf')).toBe(before);
-  writeFileSync(join(to, 'secrets/cluster-secret-also'), 'the next secret of the cluster\n');
-  rmSync(join(to, 'secrets/nats/storage-node-1'));
+  writeFileSync(join(to.path, 'secrets/cluster-secret-also'), 'the next secret of the cluster\n');
+  rmSync(join(to.path, 'secrets/nats/storage-node-1'));
   run();
   expect(read('10.0.0.1/nats.conf')).not.toBe(before);
   const { clusterSecretAlso, natsPassword } = await configOf('10.0.0.1', 'storage');
@@ -232,7 +232,7 @@ test.each([
   [['node-1=10.0.0.1=4300'], 'must have the form node-1=10.0.0.1'],
 ])('%j is refused, and writes nothing', (words, message) => {
   expect(() => run(...words)).toThrow(message);
-  expect(readdirSync(to)).toEqual([]);
+  expect(readdirSync(to.path)).toEqual([]);
 });
 
 test('the name of a removed node cannot be reused, and the cluster cannot be renamed', () => {

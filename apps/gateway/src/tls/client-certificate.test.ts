@@ -2,12 +2,11 @@ import { X509Certificate } from 'node:crypto';
 import { PassThrough } from 'node:stream';
 import { parseCredentials } from '@kvstore/service';
 import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
-import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { directoryForAllTests } from '../../../../test/support/test-directory.ts';
 import { connectionCredentials, recordCertificate } from './client-certificate.ts';
 
-const folder = temporaryDirectory();
+const folder = directoryForAllTests();
 const authority = new Authority(folder.path, 'ca');
-afterAll(() => folder.remove());
 
 withOpenssl.each([
   ['Doe, Jane', 'Doe, Jane'],

@@ -13,12 +13,12 @@ import { RequestAudit } from '@kvstore/service';
 import { eventually } from '@kvstore/testing';
 import { WebSocket } from 'ws';
 import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
-import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { directoryForAllTests } from '../../../../test/support/test-directory.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { GrpcTestClient } from '../../test-support/grpc-client.ts';
 import { GatewayTls } from './gateway-tls.ts';
 
-const folder = temporaryDirectory();
+const folder = directoryForAllTests();
 const authority = new Authority(folder.path, 'ca');
 const foreign = new Authority(folder.path, 'foreign');
 const names = 'DNS:localhost,IP:127.0.0.1';
@@ -55,7 +55,6 @@ async function stop(): Promise<void> {
 }
 
 afterEach(stop);
-afterAll(() => folder.remove());
 
 /** Returns the status and the body text. */
 async function get(path: string, options: RequestOptions = {}): Promise<readonly [number, string]> {

@@ -12,13 +12,13 @@ import { type Authenticator, openAuthenticator } from '@kvstore/service';
 import { SignJWT } from 'jose';
 import { Client } from 'ldapts';
 import { GROUPS, hasSlapd, PEOPLE, startSlapd } from '../../../../test/support/peers/slapd.ts';
-import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { directoryForAllTests } from '../../../../test/support/test-directory.ts';
 import { storeRules } from '../../test-support/access-rules.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 
 type Settings = Partial<Parameters<typeof openAuthenticator>[0]>;
 
-const folder = temporaryDirectory();
+const folder = directoryForAllTests();
 const { publicKey, privateKey } = generateKeyPairSync('ed25519');
 const JWT = { jwtIssuer: ['issuer'], jwtAudience: 'kvstore', jwtKeys: join(folder.path, 'keys') };
 writeFileSync(JWT.jwtKeys, JSON.stringify({ keys: [publicKey.export({ format: 'jwk' })] }));
@@ -40,7 +40,6 @@ afterEach(async () => {
   jest.restoreAllMocks();
   for (const stop of stops.splice(0)) await stop();
 });
-afterAll(() => folder.remove());
 
 function openGate(settings: Settings): Promise<Authenticator> {
   gateway = new GatewayHarness();

@@ -6,7 +6,7 @@ import { PasswordChecks } from '@kvstore/identity';
 import { Shutdown } from '@kvstore/lifecycle';
 import { needsLinux } from '@kvstore/testing';
 import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
-import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { directoryForAllTests } from '../../../../test/support/test-directory.ts';
 import { GatewayTls } from '../../src/tls/gateway-tls.ts';
 import { storeRules } from '../../test-support/access-rules.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
@@ -14,8 +14,7 @@ import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
 const [HOME, ELSEWHERE] = ['127.0.0.1', '127.0.0.2'];
 
-const folder = temporaryDirectory();
-afterAll(() => folder.remove());
+const folder = directoryForAllTests();
 let gateway: GatewayHarness;
 afterEach(() => gateway.close());
 

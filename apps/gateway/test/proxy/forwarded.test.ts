@@ -14,7 +14,7 @@ import { RequestAudit, RequestLog, RequestMonitor } from '@kvstore/service';
 import { eventually, needsLinux } from '@kvstore/testing';
 import { WebSocket } from 'ws';
 import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
-import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { directoryForAllTests } from '../../../../test/support/test-directory.ts';
 import { TrustedProxies } from '../../src/proxy/trusted-proxies.ts';
 import { GatewayTls } from '../../src/tls/gateway-tls.ts';
 import { storeRules } from '../../test-support/access-rules.ts';
@@ -32,7 +32,7 @@ const ROOT = 'spiffe://example.org/root';
 const OF_ANN = { 'x-forwarded-for': CLIENT, 'x-forwarded-client-cert': `Hash=0a;URI=${ANN}` };
 const basic = (password: string) => ({ authorization: `Basic ${btoa(`bob:${password}`)}` });
 
-const folder = temporaryDirectory();
+const folder = directoryForAllTests();
 const stops: (() => Promise<void>)[] = [];
 let gateway: GatewayHarness;
 /** The client's TLS credentials, or undefined without TLS. */
@@ -101,8 +101,6 @@ async function addTls(): Promise<void> {
 async function stop(): Promise<void> {
   for (const each of stops.splice(0)) await each();
 }
-
-afterAll(() => folder.remove());
 
 /** Resolves when the audit log has an entry. */
 async function untilAudited(): Promise<void> {

@@ -1,24 +1,19 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { STANDALONE_FOLDER } from '@kvstore/config';
+import { directoryForEachTest } from '../../../../test/support/test-directory.ts';
 import { LateDataDetector } from './late-data.ts';
 
-let dataDir: string;
-
-beforeEach(() => {
-  dataDir = mkdtempSync(join(tmpdir(), 'kvstore-late-data-'));
-});
-afterEach(() => rmSync(dataDir, { recursive: true }));
+const dataDir = directoryForEachTest();
 
 function addNode(folder: string): void {
-  mkdirSync(join(dataDir, folder));
-  writeFileSync(join(dataDir, folder, 'identity.json'), '{}');
+  mkdirSync(join(dataDir.path, folder));
+  writeFileSync(join(dataDir.path, folder, 'identity.json'), '{}');
 }
 
 test('a store that was set aside before the start does not count, and a new folder does', () => {
   addNode('unused-store-1');
-  const lateData = new LateDataDetector(dataDir);
+  const lateData = new LateDataDetector(dataDir.path);
   expect(lateData.check()).toBeUndefined();
   addNode('node-2');
   expect(lateData.check()?.cause).toContain('has received data');
@@ -26,5 +21,5 @@ test('a store that was set aside before the start does not count, and a new fold
 
 test('a restore that ends just before the wait begins is noticed', () => {
   addNode(STANDALONE_FOLDER);
-  expect(new LateDataDetector(dataDir).check()?.cause).toContain('has received data');
+  expect(new LateDataDetector(dataDir.path).check()?.cause).toContain('has received data');
 });

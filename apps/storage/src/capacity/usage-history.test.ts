@@ -1,14 +1,13 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { directoryForAllTests } from '../../../../test/support/test-directory.ts';
 import { DAY_MS, UsageHistory } from './usage-history.ts';
 
-const directory = temporaryDirectory();
+const directory = directoryForAllTests();
 const log = { event: jest.fn() };
 const open = (name: string) => UsageHistory.open(join(directory.path, name), log);
 
 afterEach(() => log.event.mockClear());
-afterAll(() => directory.remove());
 
 test('a day records its last size and its highest rate, also after a restart', async () => {
   const history = await open('days');

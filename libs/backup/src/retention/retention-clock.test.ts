@@ -1,7 +1,6 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SeededRandom } from '@kvstore/std';
+import { directoryForEachTest } from '../../../../test/support/test-directory.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
 import { recordOf } from '../repository/records.test-support.ts';
 import type { ClockJump } from './kept-backups.ts';
@@ -44,18 +43,16 @@ test('the backups that a jump has spared are removed when their time has passed'
 });
 
 describe('the retention clock', () => {
-  let folder: string;
+  const folder = directoryForEachTest();
   let time: { logMs: number; monotonicMs: number };
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'kvstore-retention-'));
     time = { logMs: START, monotonicMs: 0 };
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
 
   const start = ({ isSingleNode = true, isKnown = true } = {}) =>
     new RetentionClock({
       clock: { isKnown, wallMs: () => time.logMs, monotonicMs: () => time.monotonicMs },
-      stateFilePath: join(folder, 'clock.json'),
+      stateFilePath: join(folder.path, 'clock.json'),
       isSingleNode: () => isSingleNode,
       backups: async () => [backupAt(START - HOUR_MS, 1)],
       onJump: () => undefined,

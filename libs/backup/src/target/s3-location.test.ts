@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { directoryForAllTests } from '../../../../test/support/test-directory.ts';
 import { s3Location } from './s3-location.ts';
 
-const directory = temporaryDirectory();
+const directory = directoryForAllTests();
 const files = {
   AWS_CONFIG_FILE: join(directory.path, 'config'),
   AWS_SHARED_CREDENTIALS_FILE: join(directory.path, 'none'),
@@ -24,7 +24,6 @@ s3 =
   endpoint_url = http://s3.test
 `,
 );
-afterAll(() => directory.remove());
 
 const EMPTY = { AWS_REGION: '', AWS_PROFILE: '', AWS_ENDPOINT_URL: '', AWS_ENDPOINT_URL_S3: '' };
 

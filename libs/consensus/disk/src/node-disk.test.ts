@@ -1,15 +1,11 @@
 import * as nodeFileSystem from 'node:fs';
-import { mkdtemp, rm, stat } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { directoryForEachTest } from '../../../../test/support/test-directory.ts';
 import { NodeDisk } from './node-disk.ts';
 import type { FileSystemCalls } from './node-disk.ts';
 
-let root: string;
-beforeEach(async () => {
-  root = await mkdtemp(join(tmpdir(), 'kvstore-disk-'));
-});
-afterEach(() => rm(root, { recursive: true }));
+const root = directoryForEachTest();
 
 type Callback = (error: NodeJS.ErrnoException | null, result?: unknown) => void;
 
@@ -27,23 +23,23 @@ function failing(code: string): (...rest: unknown[]) => void {
 }
 
 test('files are 0600, directories 0700', async () => {
-  const disk = new NodeDisk(join(root, 'data'));
+  const disk = new NodeDisk(join(root.path, 'data'));
   await disk.makeDirectory('a/b');
   await (await disk.create('a/b/file')).close();
   const mode = async (path: string): Promise<number> =>
-    (await stat(join(root, 'data', path))).mode & 0o777;
+    (await stat(join(root.path, 'data', path))).mode & 0o777;
   expect([await mode('a/b/file'), await mode('a/b'), await mode('a')]).toEqual([
     0o600, 0o700, 0o700,
   ]);
 });
 
 test('a failure has its code, its cause, and says what failed', async () => {
-  const disk = new NodeDisk(root, misbehaving({ write: failing('ENOSPC') }));
+  const disk = new NodeDisk(root.path, misbehaving({ write: failing('ENOSPC') }));
   const file = await disk.create('file');
   await expect(file.write(0, new Uint8Array(1))).rejects.toMatchObject({
     code: 'DISK_FULL',
     cause: { code: 'ENOSPC' },
-    message: expect.stringContaining(`write ${join(root, 'file')}: ENOSPC`),
+    message: expect.stringContaining(`write ${join(root.path, 'file')}: ENOSPC`),
   });
   await file.close();
 });
@@ -60,7 +56,7 @@ test('a call that runs out of memory or file descriptors is retried a limited nu
     };
   };
   const disk = new NodeDisk(
-    root,
+    root.path,
     misbehaving({ read: short('read'), open: short('open'), fdatasync: short('fdatasync') }),
   );
   const file = await disk.create('file');
@@ -87,7 +83,7 @@ test('a call that waits to be repeated is not made on a file that was closed mea
     reads += 1;
     (rest.at(-1) as Callback)(errno('ENOMEM'));
   };
-  const file = await new NodeDisk(root, misbehaving({ read })).create('file');
+  const file = await new NodeDisk(root.path, misbehaving({ read })).create('file');
   const refused = expect(file.read(0, 1)).rejects.toMatchObject({ code: 'IO' });
   await file.close();
   await refused;
@@ -97,7 +93,7 @@ test('a call that waits to be repeated is not made on a file that was closed mea
 test('short writes are continued, interrupted ones repeated', async () => {
   let calls = 0;
   const disk = new NodeDisk(
-    root,
+    root.path,
     misbehaving({
       write: (
         descriptor: number,
@@ -123,7 +119,7 @@ test('short writes are continued, interrupted ones repeated', async () => {
 
 test('short reads are continued up to the end of the file', async () => {
   const disk = new NodeDisk(
-    root,
+    root.path,
     misbehaving({
       read: (
         descriptor: number,
@@ -143,7 +139,7 @@ test('short reads are continued up to the end of the file', async () => {
 
 test('a write that writes nothing fails instead of looping', async () => {
   const write = (...rest: unknown[]): void => (rest.at(-1) as Callback)(null, 0);
-  const file = await new NodeDisk(root, misbehaving({ write })).create('file');
+  const file = await new NodeDisk(root.path, misbehaving({ write })).create('file');
   await expect(file.write(0, new Uint8Array(1))).rejects.toMatchObject({ code: 'IO' });
   await file.close();
 });
@@ -155,7 +151,7 @@ test('after a failed sync, the file refuses all writes and syncs', async () => {
     if (syncs === 1) done(errno('EIO'));
     else nodeFileSystem.fdatasync(descriptor, done);
   };
-  const file = await new NodeDisk(root, misbehaving({ fdatasync })).create('file');
+  const file = await new NodeDisk(root.path, misbehaving({ fdatasync })).create('file');
   await file.write(0, new Uint8Array(1));
   await expect(file.sync()).rejects.toMatchObject({ code: 'IO' });
   await expect(file.sync()).rejects.toMatchObject({ code: 'IO' });
@@ -179,7 +175,7 @@ test('a durable write needs no sync of its own, or has one where the system cann
     ['apart', { fdatasync, open: noSecond }, 2],
   ] as const) {
     syncs = 0;
-    const file = await new NodeDisk(root, misbehaving(calls)).create(name);
+    const file = await new NodeDisk(root.path, misbehaving(calls)).create(name);
     await file.writeDurably(0, Uint8Array.of(1, 2));
     await file.writeDurably(2, Uint8Array.of(3));
     expect({ name, syncs, read: await file.read(0, 9) }).toEqual({
@@ -198,7 +194,7 @@ test('after a durable write fails for any reason but lack of space, the file ref
     if (code === undefined) (nodeFileSystem.write as (...all: unknown[]) => void)(...rest);
     else (rest.at(-1) as Callback)(errno(code));
   };
-  const file = await new NodeDisk(root, misbehaving({ write })).create('file');
+  const file = await new NodeDisk(root.path, misbehaving({ write })).create('file');
   const attempt = (): Promise<void> => file.writeDurably(0, new Uint8Array(1));
   await expect(attempt()).rejects.toMatchObject({ code: 'DISK_FULL' });
   await expect(attempt()).rejects.toMatchObject({ code: 'IO' });
@@ -213,27 +209,27 @@ test('makeDirectory syncs every parent, also of directories that exist', async (
     opened.push(path);
     (nodeFileSystem.open as (...all: unknown[]) => void)(path, ...rest);
   };
-  const data = join(root, 'data');
+  const data = join(root.path, 'data');
   const disk = new NodeDisk(data, misbehaving({ open }));
   for (let round = 0; round < 2; round++) {
     opened.length = 0;
     await disk.makeDirectory('a/b');
-    expect(opened).toEqual([root, data, join(data, 'a')]);
+    expect(opened).toEqual([root.path, data, join(data, 'a')]);
   }
 });
 
 test('the parent of an existing root may be inaccessible to this process', async () => {
   const open = (path: string, ...rest: unknown[]): void => {
-    if (path === join(root, '..')) (rest.at(-1) as Callback)(errno('EACCES'));
+    if (path === join(root.path, '..')) (rest.at(-1) as Callback)(errno('EACCES'));
     else (nodeFileSystem.open as (...all: unknown[]) => void)(path, ...rest);
   };
-  const disk = new NodeDisk(root, misbehaving({ open }));
+  const disk = new NodeDisk(root.path, misbehaving({ open }));
   await disk.makeDirectory('a');
   expect(await disk.list('')).toEqual(['a']);
 });
 
 test('no path leaves the root', async () => {
-  const disk = new NodeDisk(root);
+  const disk = new NodeDisk(root.path);
   for (const path of ['../x', 'a/../../x', '/etc/x', 'a\0b']) {
     await expect(disk.open(path)).rejects.toThrow('path');
   }

@@ -1,13 +1,13 @@
 import { appendFileSync, readdirSync, renameSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { amount, type Dice, forSeeds } from '@kvstore/testing';
-import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { directoryForAllTests } from '../../../../test/support/test-directory.ts';
 import { KEY, linesIn, MemoryAnchors, put, startAuditLog, verify } from './audit.test-support.ts';
 import { FileDestination } from './destinations/file.ts';
 import { AuditKey, chainRecords, encodeEntry, NO_RECORD } from './record.ts';
 import { verifyFiles } from './verify.ts';
 
-const folder = temporaryDirectory();
+const folder = directoryForAllTests();
 const store = new MemoryAnchors();
 /** The audit files of three gateway runs, oldest first. */
 let files: readonly string[][];
@@ -29,7 +29,6 @@ beforeAll(async () => {
     .sort((a, b) => b.localeCompare(a, 'en', { numeric: true }))
     .map((name) => linesIn(join(folder.path, name)));
 });
-afterAll(() => folder.remove());
 
 test('records that a server got again after it rotated its file are not out of order', async () => {
   const name = { gateway: 'gateway-1', destination: 'syslog', chain: KEY.newChainId() };

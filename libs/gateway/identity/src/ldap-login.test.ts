@@ -10,13 +10,12 @@ import {
   type Slapd,
   startSlapd,
 } from '../../../../test/support/peers/slapd.ts';
-import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { directoryForAllTests } from '../../../../test/support/test-directory.ts';
 import { type LdapOptions, LdapLogin } from './ldap-login.ts';
 import { escapeDn } from './ldap-names.ts';
 
 const USER_DN = `uid={username},${PEOPLE}`;
-const folder = temporaryDirectory();
-afterAll(() => folder.remove());
+const folder = directoryForAllTests();
 
 test.each([
   ['ann', 'ann'],

@@ -1,24 +1,14 @@
-import {
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { directoryForEachTest } from '../../../../test/support/test-directory.ts';
 import { replaceFile, replaceFileSync } from './replace-file.ts';
 
-let folder: string;
+const folder = directoryForEachTest();
 let path: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'replace-file-'));
-  path = join(folder, 'file');
+  path = join(folder.path, 'file');
   writeFileSync(path, 'old');
 });
-afterEach(() => rmSync(folder, { recursive: true }));
 
 describe.each<[string, typeof replaceFile | typeof replaceFileSync]>([
   ['replaceFile', replaceFile],
@@ -29,7 +19,7 @@ describe.each<[string, typeof replaceFile | typeof replaceFileSync]>([
     await replace(path, 'new', { mode: 0o600 });
     expect(readFileSync(path, 'utf8')).toBe('new');
     expect(statSync(path).mode & 0o777).toBe(0o600);
-    expect(readdirSync(folder)).toEqual(['file']);
+    expect(readdirSync(folder.path)).toEqual(['file']);
   });
 
   test('keeps the old content when the write fails', async () => {

@@ -2,14 +2,13 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
-import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { directoryForAllTests } from '../../../../test/support/test-directory.ts';
 import { type IdentityFiles, isSameIdentity, readIdentity } from './identity.ts';
 
-const folder = temporaryDirectory();
+const folder = directoryForAllTests();
 const authority = new Authority(folder.path, 'ca');
 const own = authority.issue('own', { name: 'localhost' });
 const other = authority.issue('other', { name: 'localhost' });
-afterAll(() => folder.remove());
 
 const named = (option: string, path: string) => ({ option, path });
 

@@ -2,19 +2,18 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
+import { directoryForAllTests } from '../../../../test/support/test-directory.ts';
 import { Authority } from './authority/index.ts';
 import { eventually } from '@kvstore/testing';
-import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { ResumingClient } from '../../../../test/support/resuming-client.ts';
 import { type ClientAuth, type Protocol, TlsListener } from './tls-listener.ts';
 
-const folder = temporaryDirectory();
+const folder = directoryForAllTests();
 const own = Authority.open(join(folder.path, 'own'), 'own');
 const foreign = Authority.open(join(folder.path, 'foreign'), 'foreign');
 const served = own.issue({ name: 'localhost', hosts: ['127.0.0.1'] });
 const closers: (() => void)[] = [];
 afterEach(() => closers.splice(0).forEach((close) => close()));
-afterAll(() => folder.remove());
 
 const trusting = ({ cert: ca }: Authority) => ({ ...served, ca, validToMs: Infinity });
 const alice = (authority: Authority) => authority.issue({ name: 'alice', hosts: [] });

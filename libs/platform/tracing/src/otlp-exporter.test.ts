@@ -3,13 +3,12 @@ import { copyFileSync, writeFileSync } from 'node:fs';
 import { eventually } from '@kvstore/testing';
 import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
 import { startGrpcReceiver, startReceiver } from '../../../../test/support/peers/otlp-receiver.ts';
-import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
+import { directoryForAllTests } from '../../../../test/support/test-directory.ts';
 import { otlpExporter } from './otlp-exporter.ts';
 
-const folder = temporaryDirectory();
+const folder = directoryForAllTests();
 const { env } = process;
 afterEach(() => (process.env = env));
-afterAll(() => folder.remove());
 
 withOpenssl.each(['http/protobuf', 'grpc'] as const)(
   '%s trusts an intermediate authority that has replaced the first one, and keeps it if the file is emptied',

@@ -1,6 +1,6 @@
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { directoryForEachTest } from '../../../../test/support/test-directory.ts';
 import type { Config } from './config-table.ts';
 import {
   BACKUP_CLAIM_FILE,
@@ -9,24 +9,19 @@ import {
   refuseLostBackups,
 } from './lost-settings.ts';
 
-let folder: string;
-
-beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'kvstore-lost-'));
-});
-afterEach(() => rmSync(folder, { recursive: true }));
+const folder = directoryForEachTest();
 
 const BACKUPS = { backupFolder: '/backups' };
 
 function start(settings: Partial<Config>): void {
   for (const check of [refuseLostBackups, refuseLostBackupOptions, refuseLostAudit])
-    check(settings as Config, folder);
+    check(settings as Config, folder.path);
 }
 
 test('a destination is required only once backups have been made', () => {
   start(BACKUPS);
   start({});
-  writeFileSync(join(folder, BACKUP_CLAIM_FILE), '{}');
+  writeFileSync(join(folder.path, BACKUP_CLAIM_FILE), '{}');
   expect(() => start({})).toThrow('no destination is set now');
   start(BACKUPS);
   start({ backupType: 'none' });
@@ -44,7 +39,7 @@ test.each<[string, Partial<Config>, Partial<Config>]>([
 
 test('a start without the copy names the file that ends the copies', () => {
   start({ ...BACKUPS, backupCopyBucket: 'far' });
-  const mark = join(folder, 'copied');
+  const mark = join(folder.path, 'copied');
   expect(existsSync(mark)).toBe(true);
   expect(() => start(BACKUPS)).toThrow(
     expect.objectContaining({ remedy: expect.stringContaining(mark) as string }),

@@ -10,7 +10,7 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
+import { directoryForAllTests } from '../../../../../test/support/test-directory.ts';
 import { type ClientCommand, runClientCommand } from '../client-command.ts';
 import { clientCommandOf } from '../client-commands.ts';
 import { exitCodeOf } from '../exit-codes.ts';
@@ -19,8 +19,7 @@ import { exitCodeOf } from '../exit-codes.ts';
 const OWN_CHOICE = /^--(?:header|time-zone|(?:key|time|value)-column)/;
 const TITLE_AND_ORIGIN = /^.*\n(?:(?:docs|source|unconfirmed): .*\n)?/;
 
-const folder = temporaryDirectory();
-afterAll(() => folder.remove());
+const folder = directoryForAllTests();
 const file = join(folder.path, 'input');
 
 async function dryRun(line: string): Promise<string> {

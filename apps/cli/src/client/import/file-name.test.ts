@@ -1,10 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
+import { directoryForAllTests } from '../../../../../test/support/test-directory.ts';
 import { checkFileName } from './file-name.ts';
 
-const folder = temporaryDirectory();
-afterAll(() => folder.remove());
+const folder = directoryForAllTests();
 
 function check(name: string, content: string, textFormat: 'CSV' | '.env'): Promise<void> {
   const path = join(folder.path, name);

@@ -1,10 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
+import { directoryForAllTests } from '../../../../../test/support/test-directory.ts';
 import { type KeyFileOptions, openKeyFile } from './key-file.ts';
 
-const folder = temporaryDirectory();
-afterAll(() => folder.remove());
+const folder = directoryForAllTests();
 
 /** Returns the warnings, and `key=value` for each key, with `:=` for JSON and `~` for bytes in hex. */
 async function read(name: string, content: string | Buffer, options?: Partial<KeyFileOptions>) {

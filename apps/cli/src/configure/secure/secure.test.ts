@@ -1,25 +1,20 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadConfig } from '@kvstore/config';
 import { FEATURE_OPTIONS } from '@kvstore/features/options';
+import { directoryForEachTest } from '../../../../../test/support/test-directory.ts';
 import { configure } from '../configure.ts';
 
-let to: string;
-
-beforeEach(() => {
-  to = mkdtempSync(join(tmpdir(), 'kvstore-configure-'));
-});
-afterEach(() => rmSync(to, { recursive: true }));
+const to = directoryForEachTest();
 
 const SECURE = '--secure --backup-folder /mnt/backups';
-const run = (line: string): string => configure(['--to', to, ...line.split(' ')]);
-const read = (...path: readonly string[]): string => readFileSync(join(to, ...path), 'utf8');
+const run = (line: string): string => configure(['--to', to.path, ...line.split(' ')]);
+const read = (...path: readonly string[]): string => readFileSync(join(to.path, ...path), 'utf8');
 
 test('machines get private files without the secrets of the administrator, and later runs keep the keys', async () => {
   expect(run(`${SECURE} 10.0.0.1`)).toMatch(/A restore needs:\n.*secrets\/backup-key/);
-  for (const name of readdirSync(join(to, '10.0.0.1'))) {
-    expect(statSync(join(to, '10.0.0.1', name)).mode & 0o077).toBe(0);
+  for (const name of readdirSync(join(to.path, '10.0.0.1'))) {
+    expect(statSync(join(to.path, '10.0.0.1', name)).mode & 0o077).toBe(0);
     expect(read('10.0.0.1', name)).not.toContain(read('secrets/admin-password'));
     expect(read('10.0.0.1', name)).not.toContain(read('secrets/tls/ca.key'));
   }
@@ -27,7 +22,7 @@ test('machines get private files without the secrets of the administrator, and l
   const { config } = (await loadConfig(FEATURE_OPTIONS, {
     argv: ['--config', 'kvstore.yaml'],
     env: {},
-    readFile: (path) => readFileSync(join(to, 'kv.example', path)),
+    readFile: (path) => readFileSync(join(to.path, 'kv.example', path)),
     exists: () => false,
   })) as { config?: object };
   expect(config).toMatchObject({
@@ -37,13 +32,13 @@ test('machines get private files without the secrets of the administrator, and l
     backupBucket: '2027',
     backupKey: read('10.0.0.1/backup-key'),
   });
-  rmSync(join(to, 'secrets/backup-key'));
+  rmSync(join(to.path, 'secrets/backup-key'));
   expect(() => run('--secure')).toThrow('backup-key is missing or empty');
 });
 
 function edit(host: string, from: string, replacement: string): void {
   writeFileSync(
-    join(to, host, 'kvstore.yaml'),
+    join(to.path, host, 'kvstore.yaml'),
     read(host, 'kvstore.yaml').replace(from, replacement),
   );
 }
@@ -106,5 +101,5 @@ test.each([
   ['node-1=10.0.0.1 --backup-folder /b', '--backup-folder needs --secure'],
 ])('%s is refused, and writes nothing', (line, message) => {
   expect(() => run(line)).toThrow(message);
-  expect(readdirSync(to)).toEqual([]);
+  expect(readdirSync(to.path)).toEqual([]);
 });

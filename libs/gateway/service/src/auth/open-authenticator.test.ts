@@ -1,9 +1,9 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Shutdown } from '@kvstore/lifecycle';
 import { KvLogger } from '@kvstore/lifecycle/logs';
 import { eventually } from '@kvstore/testing';
+import { directoryForAllTests } from '../../../../../test/support/test-directory.ts';
 import { Access } from '../access/access.ts';
 import { openAuthenticator } from './open-authenticator.ts';
 
@@ -12,8 +12,7 @@ const TWO = 'other-token-0123456789';
 
 const logged: string[] = [];
 const log = new KvLogger('info', { write: (line) => logged.push(line) });
-const folder = mkdtempSync(join(tmpdir(), 'kvstore-authenticator-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = directoryForAllTests();
 
 const access = new Access(log);
 const configOf = (authTokenFile: string | undefined) => ({
@@ -37,13 +36,13 @@ test('without a file the authenticator is open', async () => {
 
 test('a missing token file fails the start', async () => {
   const parts = { log, access, shutdown: new Shutdown({ log }) };
-  await expect(openAuthenticator(configOf(join(folder, 'none')), parts)).rejects.toThrow(
+  await expect(openAuthenticator(configOf(join(folder.path, 'none')), parts)).rejects.toThrow(
     'there is no file',
   );
 });
 
 test('the token file is reloaded when it changes, and invalid content is ignored', async () => {
-  const path = join(folder, 'token');
+  const path = join(folder.path, 'token');
   writeFileSync(path, ONE);
   const closing: (() => Promise<void>)[] = [];
   const shutdown = new Shutdown({ log });

@@ -3,11 +3,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Shutdown } from '@kvstore/lifecycle';
 import { KvLogger } from '@kvstore/lifecycle/logs';
-import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
+import { directoryForAllTests } from '../../../../../test/support/test-directory.ts';
 import { openVerifiers, type VerifierConfig } from './open-verifiers.ts';
 
-const folder = temporaryDirectory();
-afterAll(() => folder.remove());
+const folder = directoryForAllTests();
 
 const NONE: VerifierConfig = {
   jwtIssuer: undefined,

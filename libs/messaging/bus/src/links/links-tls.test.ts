@@ -4,11 +4,11 @@ import { eventually } from '@kvstore/testing';
 import { readAuthorities } from '@kvstore/tls';
 import { Authority as Openssl, withOpenssl } from '../../../../../test/support/certificates.ts';
 import { ResumingClient } from '../../../../../test/support/resuming-client.ts';
-import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
+import { directoryForAllTests } from '../../../../../test/support/test-directory.ts';
 import type { NatsTls } from '../nats/nats-tls.ts';
 import { LinkedProcesses, subjectOf, untilLinked } from './links.test-support.ts';
 
-const folder = temporaryDirectory();
+const folder = directoryForAllTests();
 const own = Authority.open(join(folder.path, 'own'), 'own');
 const foreign = Authority.open(join(folder.path, 'foreign'), 'foreign');
 let processes: LinkedProcesses;
@@ -16,7 +16,6 @@ beforeEach(() => {
   processes = new LinkedProcesses();
 });
 afterEach(() => processes.close());
-afterAll(() => folder.remove());
 
 /**
  * Certificates like those that a cluster gives a consensus process: client certificates without a

@@ -2,15 +2,14 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { Authority } from '@kvstore/tls/authority';
-import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
+import { directoryForAllTests } from '../../../../../test/support/test-directory.ts';
 import { reloadingTlsFiles, type TlsFiles } from '../tls-files.ts';
 import { CertificatesInUse } from './certificates-in-use.ts';
 import { lostNames } from './lost-names.ts';
 import { refusedReplacement } from './validity.ts';
 
 const DAY_MS = 86_400_000;
-const folder = temporaryDirectory();
-afterAll(() => folder.remove());
+const folder = directoryForAllTests();
 
 /** A certificate lasts one year, and its authority ten. */
 function madeDaysAgo(days: number, name = String(days)) {

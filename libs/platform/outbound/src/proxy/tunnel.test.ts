@@ -5,13 +5,13 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { Authority, withOpenssl } from '../../../../../test/support/certificates.ts';
 import { startForwardProxy } from '../../../../../test/support/peers/forward-proxy.ts';
-import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
+import { directoryForAllTests } from '../../../../../test/support/test-directory.ts';
 import { type HttpRequest, textAnswer } from '../exchange.ts';
 import { HttpClient } from '../http-client.ts';
 import { USER_AGENT } from '../user-agent.ts';
 import { setProxy } from './proxy-settings.ts';
 
-const folder = temporaryDirectory();
+const folder = directoryForAllTests();
 let proxy: Awaited<ReturnType<typeof startForwardProxy>>;
 
 const logIn = (password: string): void =>
@@ -29,7 +29,6 @@ afterEach(() => {
   setProxy(undefined);
   proxy.close();
 });
-afterAll(() => folder.remove());
 
 withOpenssl(
   'a tunnel is reused, checks the certificate, and hides the login from the server',

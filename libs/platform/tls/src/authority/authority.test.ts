@@ -3,14 +3,10 @@ import { X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { withOpenssl } from '../../../../../test/support/certificates.ts';
-import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
+import { directoryForEachTest } from '../../../../../test/support/test-directory.ts';
 import { Authority } from './authority.ts';
 
-let folder: ReturnType<typeof temporaryDirectory>;
-beforeEach(() => {
-  folder = temporaryDirectory();
-});
-afterEach(() => folder.remove());
+const folder = directoryForEachTest();
 
 const DAY_MS = 86_400_000;
 const server = { name: 'gateway-1', hosts: ['localhost', '127.0.0.1', '::1'] };

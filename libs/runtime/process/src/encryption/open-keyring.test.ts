@@ -1,17 +1,16 @@
 import { randomBytes } from 'node:crypto';
-import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { copyFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadConfig } from '@kvstore/config';
 import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { assert } from '@kvstore/std';
+import { directoryForAllTests } from '../../../../../test/support/test-directory.ts';
 import { openKeyring } from './open-keyring.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'kvstore-'));
-const [key, empty] = [join(folder, 'key'), join(folder, 'empty')];
+const folder = directoryForAllTests();
+const [key, empty] = [join(folder.path, 'key'), join(folder.path, 'empty')];
 writeFileSync(key, randomBytes(32).toString('hex'));
 writeFileSync(empty, '\n');
-afterAll(() => rmSync(folder, { recursive: true }));
 
 async function keyringOf(options: Readonly<Record<string, string>>) {
   const env = Object.fromEntries(
@@ -35,7 +34,7 @@ test('there is a keyring only with a master key', async () => {
 });
 
 test('a reseal is refused while the key file holds another key or none', async () => {
-  const path = join(folder, 'replaced');
+  const path = join(folder.path, 'replaced');
   const data = { keys: () => [], reseal: () => Promise.resolve() };
   copyFileSync(key, path);
   const keyring = await keyringOf({ KEY_FILE: path });
@@ -52,7 +51,7 @@ test('a reseal is refused while the key file holds another key or none', async (
 });
 
 test('a previous key opens no further data key once its file is gone', async () => {
-  const path = join(folder, 'previous');
+  const path = join(folder.path, 'previous');
   writeFileSync(path, randomBytes(32).toString('hex'));
   const old = await keyringOf({ KEY_FILE: path });
   const keyring = await keyringOf({ KEY_FILE: key, PREVIOUS: path });
@@ -70,7 +69,7 @@ test.each([
   [{ VAULT_ADDRESS: VAULT.VAULT_ADDRESS }, 'no master key'],
   [{ KEY_FILE: key, KMS_KEY: 'alias/a' }, 'more than one'],
   [{ KEY_FILE: empty }, 'which is empty'],
-  [{ KEY_FILE: key, PREVIOUS: join(folder, 'none') }, 'cannot be read (ENOENT)'],
+  [{ KEY_FILE: key, PREVIOUS: join(folder.path, 'none') }, 'cannot be read (ENOENT)'],
   [{ KEY_FILE: key, ROTATION: '0' }, 'at least 1s'],
   [{ VAULT_KEY: 'kvstore' }, 'Vault address'],
   [{ ...VAULT, VAULT_KEY: 'a b' }, 'not a valid Vault key name'],

@@ -1,23 +1,21 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { SpaceLevel } from '@kvstore/contract';
+import { directoryForEachTest } from '../../../../../test/support/test-directory.ts';
 import { HiddenQuota } from './hidden-quota.ts';
 import { SpaceGauge } from './space-gauge.ts';
 
 const MIB = 1024 ** 2;
 const LARGE_VOLUME = { sizeBytes: 1e12, freeBytes: 1e12, usedBytes: 0 };
 
-let path: string;
+const path = directoryForEachTest();
 beforeEach(() => {
-  path = mkdtempSync(join(tmpdir(), 'kvstore-space-'));
-  writeFileSync(join(path, 'data'), randomBytes(MIB));
+  writeFileSync(join(path.path, 'data'), randomBytes(MIB));
 });
-afterEach(() => rmSync(path, { recursive: true }));
 
 test('a limit counts as the size of the disk', async () => {
-  const gauge = new SpaceGauge({ path, limitBytes: MIB });
+  const gauge = new SpaceGauge({ path: path.path, limitBytes: MIB });
   await gauge.measure();
   expect(gauge).toMatchObject({
     level: SpaceLevel.critical,
@@ -28,7 +26,7 @@ test('a limit counts as the size of the disk', async () => {
 test('a quota that a test write meets is kept for the next start, until one gets past it', async () => {
   let leftBytes = 3 * MIB;
   const write = async (_: string, bytes: number) => Math.min(bytes, leftBytes);
-  const open = () => new HiddenQuota(path, { measure: async () => LARGE_VOLUME }, write);
+  const open = () => new HiddenQuota(path.path, { measure: async () => LARGE_VOLUME }, write);
   const first = open();
   await first.find(0);
   expect(await first.read()).toBe(4 * MIB);
@@ -42,12 +40,12 @@ test('a quota that a test write meets is kept for the next start, until one gets
 test('a write that fails for another reason is no quota', async () => {
   const volumes = [LARGE_VOLUME, { ...LARGE_VOLUME, freeBytes: 0 }];
   const filledByOthers = new HiddenQuota(
-    path,
+    path.path,
     { measure: async () => volumes.shift() },
     async () => 0,
   );
   const passed = new HiddenQuota(
-    path,
+    path.path,
     { measure: async () => LARGE_VOLUME },
     async (_, all) => all,
   );

@@ -5,11 +5,10 @@ import { type AddressInfo, createServer } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { eventually } from '@kvstore/testing';
 import { Authority, withOpenssl } from '../../../../../../test/support/certificates.ts';
-import { temporaryDirectory } from '../../../../../../test/support/temporary-directory.ts';
+import { directoryForAllTests } from '../../../../../../test/support/test-directory.ts';
 import { destinationOf, eventOf, NEVER } from './brokers.test-support.ts';
 
-const folder = temporaryDirectory();
-afterAll(() => folder.remove());
+const folder = directoryForAllTests();
 
 withOpenssl.each([
   ['webhook', 'https', { secret: `whsec_${'a'.repeat(32)}` }],
