@@ -1,14 +1,12 @@
 /** `examples/board` as its README sets it up, and the hooks of `docs/build/pages.md`, in a browser and against a real node. */
 import { execFile } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
-import { once } from 'node:events';
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { KvClient } from '@kvstore/client';
-import { eventually, longTest } from '@kvstore/testing';
+import { eventually, listenLocally, longTest } from '@kvstore/testing';
 import { build } from 'esbuild';
 import { SignJWT } from 'jose';
 import { parse, stringify } from 'yaml';
@@ -118,8 +116,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
   beforeAll(async () => {
     browser = await Browser.start();
     page = new ConsolePage(browser);
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    origin = `http://127.0.0.1:${await listenLocally(server)}`;
     writeSettings();
     const node = await Member.start({ dataDir: directory.path });
     detour = await Detour.start(Number(new URL(node.rest).port));

@@ -1,7 +1,6 @@
 /** The client in a page of another origin. */
-import { once } from 'node:events';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { listenLocally } from '@kvstore/testing';
 import { build } from 'esbuild';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
 import { GatewayHarness } from '../../apps/gateway/test-support/gateway-harness.ts';
@@ -20,9 +19,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
 
   beforeAll(async () => {
     browser = await Browser.start();
-    page.listen(0, '127.0.0.1');
-    await once(page, 'listening');
-    origin = `http://127.0.0.1:${(page.address() as AddressInfo).port}`;
+    origin = `http://127.0.0.1:${await listenLocally(page)}`;
     await gateway.start({}, [origin]);
   });
   afterAll(async () => {

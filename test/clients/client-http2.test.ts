@@ -1,10 +1,8 @@
 /** A `fetch` that speaks HTTP/2. `dropped-connections.verify.test.ts` has real proxies, watches and the times. */
-import { once } from 'node:events';
 import { createSecureServer } from 'node:http2';
-import type { AddressInfo } from 'node:net';
 import { runInThisContext } from 'node:vm';
 import { KvClient } from '@kvstore/client';
-import { eventually, TcpProxy } from '@kvstore/testing';
+import { eventually, listenLocally, TcpProxy } from '@kvstore/testing';
 import { Authority } from '@kvstore/tls/authority';
 import { entryJson } from '../../clients/typescript/test/raw-server.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
@@ -26,8 +24,7 @@ let nat: TcpProxy;
 let kv: KvClient;
 
 beforeEach(async () => {
-  if (!server.listening) await once(server.listen(0, '127.0.0.1'), 'listening');
-  nat = await TcpProxy.start((server.address() as AddressInfo).port);
+  if (!server.listening) nat = await TcpProxy.start(await listenLocally(server));
   kv = new KvClient(`https://127.0.0.1:${nat.port}`, {
     fetch: (url, request) => fetch(url, { ...request, dispatcher } as RequestInit),
     retry: false,

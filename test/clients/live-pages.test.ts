@@ -1,13 +1,11 @@
 /** `examples/feature-flags`, the tutorial and the programs of `docs/build/live-data.md`, in a browser and against a real node. */
 import { execFile } from 'node:child_process';
-import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { KvClient } from '@kvstore/client';
-import { eventually } from '@kvstore/testing';
+import { eventually, listenLocally } from '@kvstore/testing';
 import { build } from 'esbuild';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
 import { Detour } from '../../apps/gateway/test-support/detour.ts';
@@ -47,8 +45,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
 
   beforeAll(async () => {
     browser = await Browser.start();
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    origin = `http://127.0.0.1:${await listenLocally(server)}`;
     const node = await Member.start({
       dataDir: directory.path,
       env: { KVSTORE_CORS_ORIGINS: origin },

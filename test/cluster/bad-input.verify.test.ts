@@ -4,8 +4,6 @@
  */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
-import { once } from 'node:events';
 import { join } from 'node:path';
 import type { NatsBus } from '@kvstore/bus';
 import {
@@ -16,7 +14,7 @@ import {
   StorageOperation,
 } from '@kvstore/contract';
 import { encodeUtf8, SeededRandom } from '@kvstore/std';
-import { eventually, NatsServer } from '@kvstore/testing';
+import { eventually, listenLocally, NatsServer } from '@kvstore/testing';
 import { Cluster, killLeftoverClusters } from '../support/cluster.ts';
 import { Counter } from '../support/workloads/counter.ts';
 import { forgedFrame } from '../support/bus/forged-frame.ts';
@@ -98,9 +96,8 @@ function refusalLines(name: string): number {
 
 describe('a process does not start', () => {
   test('without a nats-server, and says where it looked', async () => {
-    const server = createServer().listen(0, '127.0.0.1');
-    await once(server, 'listening');
-    const url = `nats://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const server = createServer();
+    const url = `nats://127.0.0.1:${await listenLocally(server)}`;
     server.close();
     const processes = everyApp.map(([app, name]) =>
       cluster.launchBeside(app, name, { ...away(), KVSTORE_NATS_URL: url }),

@@ -1,10 +1,8 @@
 /** A node that cannot start prints one line with the cause and the remedy, and exits with a non-zero code. */
-import { once } from 'node:events';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { eventually, longTest, some } from '@kvstore/testing';
+import { eventually, listenLocally, longTest, some } from '@kvstore/testing';
 import { Member } from '../support/member.ts';
 import { mountTmpfs } from '../support/host/tmpfs.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
@@ -51,9 +49,8 @@ describe('a node that cannot start', () => {
   });
 
   test('because a port is in use names the port', async () => {
-    const server = createServer().listen(0, '127.0.0.1');
-    await once(server, 'listening');
-    const { port } = server.address() as AddressInfo;
+    const server = createServer();
+    const port = await listenLocally(server);
     for (const name of some(['HTTP', 'GRPC', 'METRICS'], 1)) {
       const output = await refusal({ env: { [`KVSTORE_${name}_PORT`]: String(port) } });
       expect(output).toContain(String(port));

@@ -1,5 +1,6 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
+import type { AddressInfo, Server } from 'node:net';
 import { assert } from '@kvstore/std';
 import { reserveFreePorts } from '@kvstore/system/ports';
 
@@ -20,4 +21,10 @@ export async function freeUdpPort(): Promise<number> {
   const { port } = socket.address();
   await once(socket.close(), 'close');
   return port;
+}
+
+/** Listens on a loopback port that the kernel chooses, and returns it. */
+export async function listenLocally(server: Server): Promise<number> {
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return (server.address() as AddressInfo).port;
 }

@@ -26,7 +26,7 @@ export { openMemoryEngine, openMemoryStore } from './engine-memory.ts';
 export { eventually, LocalCluster, realClock, realTimers } from './local-cluster.ts';
 export type { LocalClusterOptions, MemberStores } from './local-cluster.ts';
 export { amount, IS_CI, longTest, some, someInCi } from './evidence.ts';
-export { freePort, freeUdpPort } from './free-port.ts';
+export { freePort, freeUdpPort, listenLocally } from './free-port.ts';
 export { NatsServer } from './nats-server.ts';
 export type { NatsServerOptions } from './nats-server.ts';
 export { needs, needsLinux, needsNatsServer, needsRootOnLinux } from './requirements.ts';

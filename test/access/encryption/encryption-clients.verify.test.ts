@@ -4,7 +4,6 @@ import { once } from 'node:events';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { loadConfig } from '@kvstore/config';
@@ -12,7 +11,7 @@ import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { systemClock } from '@kvstore/lifecycle';
 import { openKeyring } from '@kvstore/process';
 import { assert, crash } from '@kvstore/std';
-import { eventually, freePort } from '@kvstore/testing';
+import { eventually, freePort, listenLocally } from '@kvstore/testing';
 import { Authority } from '../../support/certificates.ts';
 import {
   expectMarkers,
@@ -37,8 +36,7 @@ afterAll(async () => {
 
 async function listen(server: Server): Promise<string> {
   ends.push(() => server.close().closeAllConnections());
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return `127.0.0.1:${await listenLocally(server)}`;
 }
 
 /** Opens the keyring as a start does. `use` asks the key service again. */

@@ -2,8 +2,8 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
-import { longTest, needs } from '@kvstore/testing';
+import { createServer } from 'node:net';
+import { listenLocally, longTest, needs } from '@kvstore/testing';
 import { CLI_MAIN } from '../../support/command-line.ts';
 import { type Session, until } from './session.ts';
 
@@ -46,9 +46,8 @@ export function testFirstProcess({ kv, running }: Session): void {
   });
 
   const waitsForStore = async (words: string, name: NodeJS.Signals): Promise<number | null> => {
-    await using silent = createServer((socket) => socket.resume()).listen(0, '127.0.0.1');
-    await once(silent, 'listening');
-    const url = `http://127.0.0.1:${(silent.address() as AddressInfo).port}`;
+    await using silent = createServer((socket) => socket.resume());
+    const url = `http://127.0.0.1:${await listenLocally(silent)}`;
     const options = ['--endpoints', url, '--timeout', '50s'];
     const { ended, signal } = asFirstProcess([...options, ...words.split(' ')]);
     await once(silent, 'connection');

@@ -1,6 +1,5 @@
 /** Tests values of up to 16 MiB in the client library, for every response that omits them. */
-import { connect, createServer, type AddressInfo } from 'node:net';
-import { once } from 'node:events';
+import { connect, createServer } from 'node:net';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync, gzipSync } from 'node:zlib';
@@ -8,6 +7,7 @@ import { type Entry, KvClient } from '@kvstore/client';
 import { KeyvKvStore } from '@kvstore/client/keyv';
 import { sessionStore } from '@kvstore/client/sessions';
 import kvstore from '@kvstore/client/unstorage';
+import { listenLocally } from '@kvstore/testing';
 import { Keyv } from 'keyv';
 import { createStorage } from 'unstorage';
 import { largeValue, MIB } from '../../support/workloads/large-value.ts';
@@ -147,9 +147,8 @@ export function testLargeValues(store: Store): void {
         cuts++;
         near.destroy();
       });
-    }).listen(0, '127.0.0.1');
-    await once(proxy, 'listening');
-    const behind = new KvClient(`127.0.0.1:${(proxy.address() as AddressInfo).port}`);
+    });
+    const behind = new KvClient(`127.0.0.1:${await listenLocally(proxy)}`);
     const value = largeValue(6 * MIB);
     await kv.put('a', value);
     expect(isSame(await behind.get('a'), value)).toBe(true);

@@ -1,9 +1,9 @@
 /** Tests the client library through lost answers, restarts and compacted history. */
 import { createServer, connect, type Socket } from 'node:net';
 import { once } from 'node:events';
-import type { AddressInfo } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { KvClient, KvError, type WatchEvent } from '@kvstore/client';
+import { listenLocally } from '@kvstore/testing';
 import type { Store } from '../../support/store.ts';
 
 async function firstOf(events: AsyncIterable<WatchEvent>, count: number): Promise<string[]> {
@@ -109,9 +109,8 @@ export function testClient(store: Store): void {
         if (answers++ === 0) near.destroy();
         else near.write(chunk);
       });
-    }).listen(0, '127.0.0.1');
-    await once(proxy, 'listening');
-    const behind = new KvClient(`127.0.0.1:${(proxy.address() as AddressInfo).port}`);
+    });
+    const behind = new KvClient(`127.0.0.1:${await listenLocally(proxy)}`);
     const written = await behind.put('a', 'once', { ifRevision: 0 });
     expect(answers).toBeGreaterThan(1);
     expect(written.version).toBe(1);

@@ -1,9 +1,7 @@
 /** Programs on a full store: a person logs out, and a queue drains. */
-import { once } from 'node:events';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { sessionStore } from '@kvstore/client/sessions';
-import { eventually } from '@kvstore/testing';
+import { eventually, listenLocally } from '@kvstore/testing';
 import session from 'express-session';
 import { fillUntilRefused, CASE_MS_MAX, ONE_NODE, SmallStore } from './small-store.ts';
 
@@ -43,9 +41,8 @@ test(
       middleware(request as Request, response as Response, () =>
         answer(request as Request, (isOk) => response.end(String(isOk))),
       ),
-    ).listen(0, '127.0.0.1');
-    await once(server, 'listening');
-    const site = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    );
+    const site = `http://127.0.0.1:${await listenLocally(server)}`;
     const cookie = (await fetch(`${site}/login`)).headers.getSetCookie().join();
     const visit = async (path: string) =>
       (await fetch(site + path, { headers: { cookie } })).json();

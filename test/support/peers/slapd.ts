@@ -5,9 +5,9 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { type AddressInfo, connect, createServer, type Server } from 'node:net';
+import { connect, createServer, type Server } from 'node:net';
 import { join } from 'node:path';
-import { eventually } from '@kvstore/testing';
+import { eventually, listenLocally } from '@kvstore/testing';
 import { anyFreePorts } from '../../../apps/supervisor/src/cluster/port-plan.ts';
 import type { Issued } from '../certificates.ts';
 import { temporaryDirectory } from '../temporary-directory.ts';
@@ -64,10 +64,9 @@ export async function startSlapd(
     port,
     securePort,
     async withLogonNames(uids) {
-      const proxy = logonProxy(port, uids).listen(0, '127.0.0.1');
+      const proxy = logonProxy(port, uids);
       proxies.push(proxy);
-      await once(proxy, 'listening');
-      return (proxy.address() as AddressInfo).port;
+      return listenLocally(proxy);
     },
     stop: async () => {
       for (const proxy of proxies) proxy.close();

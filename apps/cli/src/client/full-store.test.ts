@@ -1,7 +1,6 @@
 /** A command at a store that refuses the first write for lack of space. */
-import { once } from 'node:events';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { listenLocally } from '@kvstore/testing';
 import { type ClientCommand, runClientCommand } from './client-command.ts';
 import { clientCommandOf } from './client-commands.ts';
 import { ExitCode, exitCodeOf } from './exit-codes.ts';
@@ -21,8 +20,7 @@ async function errorOfPut(...options: readonly string[]): Promise<unknown> {
     response.writeHead(503, { 'content-type': 'application/problem+json', connection: 'close' });
     response.end(JSON.stringify(answers.pop() ?? LATER));
   });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  const endpoint = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const endpoint = `127.0.0.1:${await listenLocally(server)}`;
   const words = ['--endpoints', endpoint, 'a', 'x', ...options];
   return await runClientCommand(PUT, words).catch((error: unknown) => error);
 }

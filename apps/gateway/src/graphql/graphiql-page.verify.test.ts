@@ -1,11 +1,9 @@
 /** GraphiQL in a real browser, under the policy of its page. */
 import 'reflect-metadata';
-import { once } from 'node:events';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { KvClient } from '@kvstore/client';
 import { TokenAuthenticator } from '@kvstore/service';
-import { eventually } from '@kvstore/testing';
+import { eventually, listenLocally } from '@kvstore/testing';
 import { Browser, browserPath } from '../../test-support/browser.ts';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
@@ -198,9 +196,8 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
   });
 
   test('a page of another origin can send queries if that origin is allowed', async () => {
-    const pages = createServer((_, response) => response.end('a page')).listen(0, '127.0.0.1');
-    await once(pages, 'listening');
-    const origin = `http://127.0.0.1:${(pages.address() as AddressInfo).port}`;
+    const pages = createServer((_, response) => response.end('a page'));
+    const origin = `http://127.0.0.1:${await listenLocally(pages)}`;
     const named = await new GatewayHarness().start({}, [origin]);
     try {
       await browser.open(origin);

@@ -1,7 +1,6 @@
 /** A failover gives up on a copy that is `failing`, so a slow page must not leave it in that state. */
-import { once } from 'node:events';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { listenLocally } from '@kvstore/testing';
 import { MemoryRegion, pair, until } from './pair.test-support.ts';
 
 const tricklingSource = createServer((_request, response) => {
@@ -18,8 +17,7 @@ test('a standby that has failed has no problem any more while a slow page arrive
   const [east, west] = await pair();
   east.cutOff();
   await west.shows('state', /failing/);
-  await once(tricklingSource.listen(0, '127.0.0.1'), 'listening');
-  west.urls[0] = `http://127.0.0.1:${(tricklingSource.address() as AddressInfo).port}`;
+  west.urls[0] = `http://127.0.0.1:${await listenLocally(tricklingSource)}`;
   await until(async () => (await west.ask({ kind: 'mirror' })).problem === '');
   expect(await west.mirror()).not.toMatchObject({ state: 'failing' });
 }, 120_000);

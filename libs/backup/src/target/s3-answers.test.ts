@@ -1,8 +1,7 @@
 /** Tests how S3Target handles responses from servers that are full, broken or not S3 at all. */
 import { createHash } from 'node:crypto';
-import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { listenLocally } from '@kvstore/testing';
 import type { BackupTarget } from './backup-target.ts';
 import { anHourLater } from './hour-later.test-support.ts';
 import { openTarget } from './open-target.ts';
@@ -33,9 +32,7 @@ beforeEach(async () => {
       answer(request, response);
     });
   });
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
+  const port = await listenLocally(server);
   settings = { bucket: 'backups', endpoint: `http://127.0.0.1:${port}`, credentials };
   target = await openS3Target(settings, { ...S3_LIMITS, attempts: 2 });
 });

@@ -3,12 +3,12 @@ import { once } from 'node:events';
 import { mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
-import { type AddressInfo, createServer as createTcpServer, type Socket } from 'node:net';
+import { createServer as createTcpServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { KvLogger } from '@kvstore/lifecycle/logs';
 import { MetricRegistry } from '@kvstore/metrics';
-import { eventually, freePort } from '@kvstore/testing';
+import { eventually, freePort, listenLocally } from '@kvstore/testing';
 import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { linesIn, MemoryAnchors, put, startAuditLog, verify } from './audit.test-support.ts';
@@ -30,9 +30,8 @@ afterEach(async () => {
 
 async function webhook(handle: (request: IncomingMessage, response: ServerResponse) => unknown) {
   const server = createServer((request, response) => void handle(request, response));
-  await once(server.listen(0, '127.0.0.1'), 'listening');
   ends.push(() => server.close().closeAllConnections());
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}/events`;
+  return `http://127.0.0.1:${await listenLocally(server)}/events`;
 }
 
 test('a webhook that does not answer delays nothing, and its dropped records are counted', async () => {
@@ -107,9 +106,8 @@ withOpenssl(
     const server = createHttpsServer({ cert, key, ca: root.ca, requestCert: true }, (_, response) =>
       response.end(),
     );
-    await once(server.listen(0, '127.0.0.1'), 'listening');
     ends.push(() => server.close().closeAllConnections());
-    const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const url = `https://127.0.0.1:${await listenLocally(server)}`;
     const hook = { type: 'webhook', url, cert_file: client.certFile, key_file: client.keyFile };
     const { audit, metric } = startAuditLog([{ ...hook, ca_file: authority.caFile }, hook], {
       waitMs: 20,
@@ -163,9 +161,8 @@ test('syslog over TCP uses octet counting, and reconnects', async () => {
   const server = createTcpServer((socket) => {
     sockets.push(socket.on('data', (data) => (received += data.toString())));
   });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
   ends.push(() => server.close());
-  const address = `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const address = `tcp://127.0.0.1:${await listenLocally(server)}`;
   const { audit, metric } = startAuditLog([{ type: 'syslog', address, facility: 'local3' }]);
   await eventually('the start is accepted', () => metric('records_total', 'syslog') === 1);
   await once(sockets[0]!.end(), 'close');

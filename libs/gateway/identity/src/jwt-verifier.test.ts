@@ -1,12 +1,11 @@
 import { generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { Shutdown } from '@kvstore/lifecycle';
 import { KvLogger } from '@kvstore/lifecycle/logs';
 import { reloadOnChange } from '@kvstore/process';
-import { eventually, VirtualTime } from '@kvstore/testing';
+import { eventually, listenLocally, VirtualTime } from '@kvstore/testing';
 import { SignJWT, UnsecuredJWT } from 'jose';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { type JwtOptions, type JwtParts, JwtVerifier } from './jwt-verifier.ts';
@@ -292,8 +291,7 @@ test('keys are refetched for an unknown key, and kept if the URL does not answer
     requests += 1;
     response.writeHead(answer === undefined ? 503 : 200).end(answer);
   });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as AddressInfo;
+  const port = await listenLocally(server);
   const time = new VirtualTime();
   const verifier = await open({ keys: `http://127.0.0.1:${port}/keys` }, { time });
   const [first, second] = [await signed(p256), await signed(ed, 'EdDSA')];

@@ -1,7 +1,7 @@
-import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import { StartError } from '@kvstore/lifecycle';
 import { foldUsername } from '@kvstore/std';
-import { freePort } from '@kvstore/testing';
+import { freePort, listenLocally } from '@kvstore/testing';
 import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
 import {
   GROUPS,
@@ -60,8 +60,7 @@ async function against(
     sockets.push(socket.on('error', () => undefined));
     answer(socket);
   });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as AddressInfo;
+  const port = await listenLocally(server);
   const login = LdapLogin.open({
     url: `ldap://127.0.0.1:${port}`,
     userDn: USER_DN,

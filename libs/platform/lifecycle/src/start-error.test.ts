@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
-import { createServer, type AddressInfo } from 'node:net';
+import { createServer } from 'node:net';
 import { asDiskError, DiskError, InvariantError } from '@kvstore/std';
+import { listenLocally } from '@kvstore/testing';
 import { asStartError, listenError, StartError, startErrorLine } from './start-error.ts';
 
 test('a start error is one line, with its code and what to do', () => {
@@ -10,8 +11,7 @@ test('a start error is one line, with its code and what to do', () => {
 
 test('a port in use is named with its address', async () => {
   const first = createServer();
-  await new Promise<void>((resolve) => first.listen(0, '127.0.0.1', resolve));
-  const { port } = first.address() as AddressInfo;
+  const port = await listenLocally(first);
   const second = createServer();
   const raised = await new Promise<unknown>((resolve) =>
     second.once('error', resolve).listen(port, '127.0.0.1'),

@@ -1,11 +1,9 @@
-import { once } from 'node:events';
 import { renameSync, writeFileSync } from 'node:fs';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import type { TLSSocket } from 'node:tls';
-import { eventually } from '@kvstore/testing';
+import { eventually, listenLocally } from '@kvstore/testing';
 import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { discardBody, textAnswer } from './exchange.ts';
@@ -24,8 +22,7 @@ afterAll(() => {
 
 async function listen(server: Server, scheme = 'http'): Promise<URL> {
   servers.push(server);
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  return new URL(`${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  return new URL(`${scheme}://127.0.0.1:${await listenLocally(server)}`);
 }
 
 /** Starts a server that answers with the name in the client's certificate. */

@@ -1,8 +1,8 @@
 /** One warning is logged when connections have used up the file descriptors. */
 import { once } from 'node:events';
-import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import type { LogFields } from '@kvstore/lifecycle/logs';
-import { needsLinux } from '@kvstore/testing';
+import { listenLocally, needsLinux } from '@kvstore/testing';
 import { MetricRegistry } from './metric-registry.ts';
 import { monitorOpenFiles } from './open-files.ts';
 
@@ -21,9 +21,8 @@ test('a connection count near the limit is logged in one line, with the remedy',
   const open = (): number => valueOf(metrics, 'process_open_fds');
   let max = 1e6;
   const stop = monitorOpenFiles({ metrics, log, limit: () => max });
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
+  const server = createServer();
+  const port = await listenLocally(server);
   const sockets: Socket[] = [];
   const add = async (): Promise<void> => {
     const accepted = once(server, 'connection');

@@ -1,6 +1,5 @@
-import { once } from 'node:events';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { listenLocally } from '@kvstore/testing';
 import { runClientCommand } from '../client-command.ts';
 import { restore } from './restore.ts';
 
@@ -23,8 +22,7 @@ test.each([
     else if (url.includes('restore_ticket')) send(200, failedWith('refused'));
     else send(status, withoutTicket);
   });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  const endpoint = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const endpoint = `127.0.0.1:${await listenLocally(server)}`;
   const run = runClientCommand(restore, ['--endpoints', endpoint]).finally(() =>
     server.close().closeAllConnections(),
   );

@@ -1,8 +1,7 @@
 /** A real server that accepts a connection and then refuses it. Syslog has no other way to refuse a record. */
-import { once } from 'node:events';
-import { type AddressInfo, connect, createServer } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { crash } from '@kvstore/std';
-import { eventually } from '@kvstore/testing';
+import { eventually, listenLocally } from '@kvstore/testing';
 import { Authority } from '../../../../../test/support/certificates.ts';
 import { hasRsyslog, startRsyslog } from '../../../../../test/support/peers/rsyslog.ts';
 import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
@@ -29,9 +28,8 @@ async function startHoldingProxy(serverPort: number) {
     });
     ends.unshift(() => client.destroy());
   });
-  await once(proxy.listen(0, '127.0.0.1'), 'listening');
   ends.push(() => proxy.close());
-  return { port: (proxy.address() as AddressInfo).port, release: released.resolve };
+  return { port: await listenLocally(proxy), release: released.resolve };
 }
 
 (hasRsyslog ? describe : describe.skip)('with rsyslog (rsyslogd in PATH)', () => {

@@ -1,5 +1,5 @@
 /** Tests calls that are answered by a stream of messages, with grpc-js and with raw frames. */
-import { createServer, type AddressInfo } from 'node:net';
+import { createServer } from 'node:net';
 import {
   Client,
   type ClientReadableStream,
@@ -8,6 +8,7 @@ import {
   status,
   type CallOptions,
 } from '@grpc/grpc-js';
+import { listenLocally } from '@kvstore/testing';
 import type { Http2Limits } from '../http2/limits.ts';
 import { ErrorCode, Flag, FrameType, SettingId } from '../http2/protocol.ts';
 import {
@@ -372,8 +373,7 @@ test('messages of one turn are sent in few writes', async () => {
     };
     server.accept(socket);
   });
-  await new Promise<void>((resolve) => local.listen(0, '127.0.0.1', resolve));
-  const peer = new RawClient((local.address() as AddressInfo).port).greet();
+  const peer = new RawClient(await listenLocally(local)).greet();
   raws.push(peer);
   const ids = Array.from({ length: 500 }, (_, i) => 2 * i + 1);
   peer.send(...ids.map((id) => open(id)));

@@ -2,8 +2,9 @@
  * Tests the rules of RFC 9113 and the limits for hostile peers, frame by frame over real sockets.
  */
 import { connect as connectHttp2, type ClientHttp2Session } from 'node:http2';
-import { createServer, type AddressInfo } from 'node:net';
+import { createServer } from 'node:net';
 import { Duplex } from 'node:stream';
+import { listenLocally } from '@kvstore/testing';
 import * as fc from 'fast-check';
 import { HeaderDecoder } from '../hpack/header-decoder.ts';
 import { FrameParser } from './frame-parser.ts';
@@ -551,8 +552,7 @@ test('header blocks of another encoder are decoded: many requests with random fi
     });
     socket.on('data', (chunk: Buffer) => parser.push(chunk));
   });
-  await new Promise<void>((resolve) => capture.listen(0, '127.0.0.1', resolve));
-  const session = connectHttp2(`http://127.0.0.1:${(capture.address() as AddressInfo).port}`);
+  const session = connectHttp2(`http://127.0.0.1:${await listenLocally(capture)}`);
   for (const fields of sent!) {
     await new Promise<void>((resolve, reject) => {
       const stream = session.request({ ...fields, ':path': `/${seen.length % 7}` });

@@ -1,11 +1,11 @@
 /** Tests links without certificates through a relay that reads and modifies their traffic. */
 import { createHmac, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import { connect, createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { TLSSocket } from 'node:tls';
 import { crash } from '@kvstore/std';
-import { eventually } from '@kvstore/testing';
+import { eventually, listenLocally } from '@kvstore/testing';
 import { Authority } from '@kvstore/tls/authority';
 import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
 import { dialLink } from './dial-link.ts';
@@ -41,10 +41,9 @@ function kept(socket: Socket): Socket {
 }
 
 async function listen(accept: (socket: Socket) => void): Promise<number> {
-  const server = createServer((socket) => accept(kept(socket))).listen(0, HOST);
+  const server = createServer((socket) => accept(kept(socket)));
   servers.push(server);
-  await once(server, 'listening');
-  return (server.address() as AddressInfo).port;
+  return listenLocally(server);
 }
 
 function dial(port: number, other: Partial<LinkIdentity> = {}): Promise<Socket> {

@@ -1,7 +1,14 @@
 import { payloadBytes } from '@kvstore/contract';
 import { spawnSync } from 'node:child_process';
-import { type AddressInfo, connect as dial, createServer } from 'node:net';
-import { busConformance, eventually, NatsServer, Stopwatch, TcpProxy } from '@kvstore/testing';
+import { connect as dial, createServer } from 'node:net';
+import {
+  busConformance,
+  eventually,
+  listenLocally,
+  NatsServer,
+  Stopwatch,
+  TcpProxy,
+} from '@kvstore/testing';
 import { connect as connectByLibrary } from 'nats';
 import { untilAnswered } from './nats-connect.test-support.ts';
 import { type BusEvent, NatsBus, type NatsBusOptions } from './nats-bus.ts';
@@ -351,8 +358,7 @@ describe('the first connection', () => {
         client.pipe(upstream).pipe(client);
       }
     });
-    await new Promise<void>((listening) => reloading.listen(0, '127.0.0.1', listening));
-    const { port } = reloading.address() as AddressInfo;
+    const port = await listenLocally(reloading);
     const { bus } = await connect(`nats://127.0.0.1:${port}`);
     expect({ status: bus.status, dials }).toEqual({ status: 'connected', dials: 2 });
     reloading.close();
@@ -415,8 +421,7 @@ describe('the first connection', () => {
       client.write('INFO {"server_id":"x","version":"2.9.9","max_payload":1048576}\r\n');
       client.on('data', (sent) => sent.includes('PING') && client.write('PONG\r\n'));
     });
-    await new Promise<void>((listening) => old.listen(0, '127.0.0.1', listening));
-    const { port } = old.address() as AddressInfo;
+    const port = await listenLocally(old);
     const connecting = connect(`nats://127.0.0.1:${port}`);
     await expect(connecting.finally(() => old.close())).rejects.toMatchObject({
       code: 'SERVER_TOO_OLD',

@@ -1,8 +1,7 @@
 /** The proxy and the server are on loopback, and no name server is asked. */
 import { promises as dns } from 'node:dns';
-import { once } from 'node:events';
 import { createServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
+import { listenLocally } from '@kvstore/testing';
 import { Authority, withOpenssl } from '../../../../../test/support/certificates.ts';
 import { startForwardProxy } from '../../../../../test/support/peers/forward-proxy.ts';
 import { directoryForAllTests } from '../../../../../test/support/test-directory.ts';
@@ -38,8 +37,7 @@ withOpenssl(
     const server = createServer(identity, ({ headers }, response) =>
       response.end(`${headers['user-agent']} ${headers['proxy-authorization']}`),
     );
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    const { port } = server.address() as AddressInfo;
+    const port = await listenLocally(server);
     const client = new HttpClient({ tls: () => ({ ca: authority.ca }), keepAlive: true });
     const ask = (host: string) => get(`https://${host}:${port}`, {}, client);
     try {
