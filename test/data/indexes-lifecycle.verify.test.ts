@@ -96,8 +96,10 @@ class Model {
         const reverse = this.#dice.oneIn(2);
         const ordered = (reverse ? matching.toReversed() : matching).map(({ key }) => key);
         const expected = [...new Set(ordered)].filter((key) => key.startsWith(prefix));
-        const found: string[] = [];
-        for await (const { key } of kv.find(name, match, { prefix, reverse })) found.push(key);
+        const found = await Array.fromAsync(
+          kv.find(name, match, { prefix, reverse }),
+          ({ key }) => key,
+        );
         expect(found).toEqual(expected);
         expect(await kv.countMatches(name, match, { prefix })).toBe(expected.length);
       }

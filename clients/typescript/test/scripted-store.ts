@@ -44,8 +44,7 @@ export class ScriptedStore {
   }
 
   async #take(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const chunks: Buffer[] = [];
-    for await (const chunk of request) chunks.push(chunk as Buffer);
+    const chunks = await Array.fromAsync(request, (chunk) => chunk as Buffer);
     const { method = '', url = '', headers } = request;
     const [path = ''] = url.split('?');
     // Behaves like a gateway that does not know its store id yet.

@@ -159,8 +159,7 @@ test('random revisions since the first backup are restored as they were acknowle
       thread,
     });
     const { files } = repository;
-    const parts: Uint8Array[] = [];
-    for await (const part of files.get(backup.manifest)) parts.push(part);
+    const parts = await Array.fromAsync(files.get(backup.manifest));
     const manifest = Buffer.concat(parts);
     await scratch.installSnapshot(manifest, (sha256, from) => files.getSegment(sha256, from));
     const entries = entriesSince(repository, backup);

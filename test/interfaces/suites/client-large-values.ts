@@ -18,9 +18,7 @@ const isSame = (entry: Entry | undefined, value: Buffer): boolean =>
   entry !== undefined && value.equals(entry.value as Uint8Array);
 
 async function all<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
-  const found: Item[] = [];
-  for await (const item of items) found.push(item);
-  return found;
+  return Array.fromAsync(items);
 }
 
 export function testLargeValues(store: Store): void {

@@ -64,8 +64,7 @@ export function testClient(store: Store): void {
     const keys = ['a/b', '/', '//x/', '..', '.', 'a?b#c', '%2F', 'é\u0000', ' ', '+'];
     for (const key of keys) await kv.put(key, key);
     for (const key of keys) expect((await kv.get(key))?.value).toBe(key);
-    const listed: string[] = [];
-    for await (const key of kv.keys()) listed.push(key);
+    const listed = await Array.fromAsync(kv.keys());
     expect(listed).toHaveLength(keys.length);
     for (const key of keys) expect(await kv.delete(key)).toBe(true);
     expect(await kv.count()).toBe(0);
@@ -125,8 +124,7 @@ export function testClient(store: Store): void {
     for await (const entry of kv.list<number>('k'))
       entries += entry.key === `k${entry.value}` ? 1 : 0;
     expect(entries).toBe(2_500);
-    const some: string[] = [];
-    for await (const key of kv.keys('k', { limit: 1_200, reverse: true })) some.push(key);
+    const some = await Array.fromAsync(kv.keys('k', { limit: 1_200, reverse: true }));
     expect(some).toHaveLength(1_200);
     expect(some[0]).toBe('k999');
   });

@@ -27,9 +27,7 @@ function as(name: keyof typeof ROLES): KvClient {
 }
 
 async function keysOf(entries: AsyncIterable<{ readonly key: string }>): Promise<string[]> {
-  const keys: string[] = [];
-  for await (const { key } of entries) keys.push(key);
-  return keys;
+  return Array.fromAsync(entries, ({ key }) => key);
 }
 
 beforeAll(async () => {

@@ -8,7 +8,6 @@ export async function* partsOf(
 }
 
 export async function joined(parts: AsyncIterable<Uint8Array>): Promise<Buffer> {
-  const all: Uint8Array[] = [];
-  for await (const part of parts) all.push(part);
+  const all = await Array.fromAsync(parts);
   return Buffer.concat(all);
 }

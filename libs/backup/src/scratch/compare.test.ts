@@ -98,8 +98,7 @@ test('the sample rate sets the fraction of keys that is compared', async () => {
 
 test('one namespace and prefix can be chosen', async () => {
   const choice = { namespace: 'a', prefix: encodeUtf8('k/1') };
-  const chosen: LiveKey[] = [];
-  for await (const key of new LiveKeys(scratch, scratch.origin.revision, choice)) chosen.push(key);
+  const chosen = await Array.fromAsync(new LiveKeys(scratch, scratch.origin.revision, choice));
   const isChosen = ({ namespace, key }: LiveKey): boolean =>
     namespace === 'a' && Buffer.from(key).toString().startsWith('k/1');
   expect(chosen.length).toBeGreaterThan(0);

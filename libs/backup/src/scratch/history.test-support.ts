@@ -443,8 +443,7 @@ export async function linesOf(keys: AsyncIterable<LiveKey>): Promise<string[]> {
 
 export async function wholeOf(value: LiveKey['value']): Promise<Uint8Array> {
   if (value instanceof Uint8Array) return value;
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of value) chunks.push(chunk);
+  const chunks = await Array.fromAsync(value);
   return Buffer.concat(chunks);
 }
 

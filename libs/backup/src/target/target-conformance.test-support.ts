@@ -11,8 +11,7 @@ export async function* partsOf(
 }
 
 export async function contentOf(stream: AsyncIterable<Uint8Array>): Promise<Buffer> {
-  const parts: Uint8Array[] = [];
-  for await (const part of stream) parts.push(part);
+  const parts = await Array.fromAsync(stream);
   return Buffer.concat(parts);
 }
 
@@ -21,9 +20,7 @@ export async function listed(
   prefix: string,
   after?: string,
 ): Promise<StoredObject[]> {
-  const objects: StoredObject[] = [];
-  for await (const object of target.list(prefix, after)) objects.push(object);
-  return objects;
+  return Array.fromAsync(target.list(prefix, after));
 }
 
 /** `open` returns a target for the same location each time. Each test uses a folder of its own in it. */

@@ -315,8 +315,7 @@ export class Harness {
 
   /** The names of all streams, sorted. */
   async streamNames(): Promise<readonly string[]> {
-    const names: string[] = [];
-    for await (const name of this.manager.streams.names()) names.push(name);
+    const names = await Array.fromAsync(this.manager.streams.names());
     return names.toSorted();
   }
 

@@ -125,8 +125,7 @@ async function openUnread(): Promise<Socket> {
 }
 
 async function readAll(socket: Socket): Promise<string> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of socket) chunks.push(chunk as Buffer);
+  const chunks = await Array.fromAsync(socket, (chunk) => chunk as Buffer);
   return Buffer.concat(chunks).toString('latin1');
 }
 
