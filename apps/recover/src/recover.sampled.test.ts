@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { NodeDisk, openSegmentedLog } from '@kvstore/disk';
 import { asStartError, systemClock, systemTimers } from '@kvstore/lifecycle';
 import { acquireDirectoryLock } from '@kvstore/sqlite';
-import { longTest } from '@kvstore/testing';
+import { longTest, succeeds } from '@kvstore/testing';
 import { killLeftovers, Member } from '../../../test/support/member.ts';
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts';
 import { mountTmpfs } from '../../../test/support/host/tmpfs.ts';
@@ -200,10 +200,7 @@ longTest()('interrupted between any two steps, nothing starts until it is run ag
       if (moved++ === steps) throw new Error('power cut');
       renameSync(from, to);
     });
-    const isDone = await cut.then(
-      () => true,
-      () => false,
-    );
+    const isDone = await succeeds(cut);
     if (isDone) {
       expect(steps).toBeGreaterThan(2);
       return;

@@ -95,3 +95,4 @@ export {
   testSubjects,
 } from './test-frames.ts';
 export { rethrow } from './rethrow.ts';
+export { codeOf, succeeds } from './settled.ts';

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
-import { eventually } from '@kvstore/testing';
+import { eventually, succeeds } from '@kvstore/testing';
 import { Cluster, eachLayout, killLeftoverClusters } from '../../support/cluster.ts';
 import { kvstore } from '../../support/command-line.ts';
 import {
@@ -136,11 +136,7 @@ withVault(
     await vault.post('sys/remount', { from: 'transit', to: 'moved' });
     await eventually(
       'another key has its name',
-      () =>
-        vault.post('sys/mounts/transit', { type: 'transit' }).then(
-          () => true,
-          () => false,
-        ),
+      () => succeeds(vault.post('sys/mounts/transit', { type: 'transit' })),
       STEP_MS,
     );
     await vault.post('transit/keys/kvstore');

@@ -1,15 +1,11 @@
 /** Waiting puts and deletes of one key share a request, and each keeps its place and revision. */
-import { type Fetch, KvClient, type KvError } from '@kvstore/client';
+import { type Fetch, KvClient } from '@kvstore/client';
+import { codeOf } from '@kvstore/testing';
 import { z } from 'zod';
 import type { Store } from '../../support/store.ts';
 import { recordingClient } from './recording-client.ts';
 
 const upTo = (length: number) => Array.from({ length }, (_, i) => i + 1);
-const codeOf = (call: Promise<unknown>) =>
-  call.then(
-    () => 'OK',
-    (error: KvError) => error.code ?? error,
-  );
 const isSequence = ({ body }: { body?: unknown }) => String(body).includes('"in_order":');
 
 async function valuesOf(kv: KvClient, key: string): Promise<unknown[]> {

@@ -1,7 +1,7 @@
 /** moto, a server with the API of AWS KMS, on a free port. Requires `moto_server` on `PATH`. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { eventually, freePort } from '@kvstore/testing';
+import { eventually, freePort, succeeds } from '@kvstore/testing';
 
 export const hasMoto = spawnSync('which', ['moto_server']).status === 0;
 
@@ -18,11 +18,7 @@ export class Kms {
 
   static async start(): Promise<Kms> {
     const kms = new Kms(await freePort());
-    const listens = () =>
-      fetch(`${kms.#endpoint}/moto-api/`).then(
-        () => true,
-        () => false,
-      );
+    const listens = () => succeeds(fetch(`${kms.#endpoint}/moto-api/`));
     await eventually('moto listens', listens).catch(async (error: unknown) => {
       await kms.stop();
       throw error;

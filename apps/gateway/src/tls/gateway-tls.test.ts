@@ -10,7 +10,7 @@ import type { AuditLog } from '@kvstore/audit';
 import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import { Shutdown } from '@kvstore/lifecycle';
 import { RequestAudit } from '@kvstore/service';
-import { eventually } from '@kvstore/testing';
+import { eventually, succeeds } from '@kvstore/testing';
 import { WebSocket } from 'ws';
 import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
 import { directoryForAllTests } from '../../../../test/support/test-directory.ts';
@@ -170,12 +170,7 @@ withOpenssl(
     );
     expect((await get('/livez'))[0]).toBe(200);
     copyFileSync(next.keyFile, keyFile);
-    await eventually('the new one is used', () =>
-      get('/livez', { ca: foreign.ca }).then(
-        () => true,
-        () => false,
-      ),
-    );
+    await eventually('the new one is used', () => succeeds(get('/livez', { ca: foreign.ca })));
     await expect(get('/livez')).rejects.toThrow();
     socket.write('GET /livez HTTP/1.1\r\nhost: a\r\n\r\n');
     expect(String(await new Promise((resolve) => socket.once('data', resolve)))).toContain(

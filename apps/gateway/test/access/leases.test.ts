@@ -1,6 +1,7 @@
 /** Tests who may revoke, keep alive and read a lease, through a complete gateway. */
+import { codeOf } from '@kvstore/testing';
 import 'reflect-metadata';
-import { type KvClient, type KvError } from '@kvstore/client';
+import type { KvClient } from '@kvstore/client';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
@@ -18,11 +19,6 @@ type User = keyof typeof PERMISSIONS;
 const gateway = new GatewayHarness();
 const as = (username?: User): KvClient =>
   gateway.connect({ retry: false, ...(username && { user: { username, password } }) });
-const codeOf = (work: Promise<unknown>): Promise<string> =>
-  work.then(
-    () => 'OK',
-    (error: KvError) => error.code,
-  );
 
 /** Leases that were granted before the store had users. */
 const ownerless: number[] = [];

@@ -1,6 +1,7 @@
 /** A client cannot reach the keys of other users by forging request values. */
+import { codeOf } from '@kvstore/testing';
 import 'reflect-metadata';
-import { type KvClient, type KvError } from '@kvstore/client';
+import type { KvClient } from '@kvstore/client';
 import { encodeCursor } from '@kvstore/service';
 import { ByteWriter } from '@kvstore/std';
 import { storeRules, usersOf } from '../../test-support/access-rules.ts';
@@ -10,11 +11,6 @@ import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 const gateway = gatewayForAllTests(userAuthenticator);
 const as = (username: string): KvClient =>
   gateway.connect({ retry: false, user: { username, password: 'pw' } });
-const codeOf = (work: Promise<unknown>): Promise<string> =>
-  work.then(
-    () => 'OK',
-    (error: KvError) => error.code,
-  );
 
 beforeAll(async () => {
   const roles = [

@@ -1,6 +1,7 @@
 /** The backup service writes in its own name, so the gateway decides who may restore which keys. */
+import { codeOf } from '@kvstore/testing';
 import 'reflect-metadata';
-import { KvClient, KvError } from '@kvstore/client';
+import { KvClient } from '@kvstore/client';
 import type { BackupReport } from '@kvstore/contract';
 import { encodeDocument, type User } from '@kvstore/service';
 import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
@@ -43,12 +44,6 @@ function clientOf(user?: string): KvClient {
   const address = gateway.address;
   return new KvClient(address, { ...(user && { headers }), retry: false, timeout: '60s' });
 }
-
-const codeOf = (call: Promise<unknown>): Promise<unknown> =>
-  call.then(
-    () => 'OK',
-    (error: unknown) => (KvError.is(error) ? error.code : error),
-  );
 
 test('a ticket gives access to its own restore without credentials, and to nothing else', async () => {
   const asked = { restore_ticket: ticket ?? '' };

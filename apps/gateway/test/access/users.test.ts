@@ -1,8 +1,8 @@
 /** Users and roles as their administrator sees them, through a whole gateway. */
 import 'reflect-metadata';
-import { KvClient, type KvError } from '@kvstore/client';
+import { KvClient } from '@kvstore/client';
 import { openVerifiers, TokenAuthenticator } from '@kvstore/service';
-import { eventually } from '@kvstore/testing';
+import { codeOf, eventually, succeeds } from '@kvstore/testing';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 import { Shutdown } from '@kvstore/lifecycle';
@@ -43,11 +43,6 @@ type Login = Pick<NonNullable<ConstructorParameters<typeof KvClient>[1]>, 'user'
 const as = ({ gateway }: GatewayHarness, login: Login = {}): KvClient =>
   new KvClient(`127.0.0.1:${gateway.httpPort}`, { retry: false, timeout: '60s', ...login });
 const userOf = (username: string, password = PASSWORD): Login => ({ user: { username, password } });
-const codeOf = (work: Promise<unknown>): Promise<string> =>
-  work.then(
-    () => 'OK',
-    (error: KvError) => error.code,
-  );
 
 async function withAnn(): Promise<GatewayHarness> {
   const gateway = await start();
@@ -153,10 +148,7 @@ test('a rate limit error says how long to wait', async () => {
   await first.return();
   await eventually('the watch has ended', async () => {
     const next = bob.watch({ prefix: 'b' });
-    const isOpen = await next.ready.then(
-      () => true,
-      () => false,
-    );
+    const isOpen = await succeeds(next.ready);
     if (isOpen) await next.return();
     return isOpen;
   });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { encodeEntryBody, type LogEntry, type CommitAnnouncement } from '@kvstore/contract';
 import type { ConsensusPulls } from '@kvstore/replica';
 import { LOG_START, logIndex, logTimeMs, nextChain, term, type Timers } from '@kvstore/std';
-import { eventually, realTimers, rethrow } from '@kvstore/testing';
+import { eventually, realTimers, rethrow, succeeds } from '@kvstore/testing';
 import { BackupError } from '../backup-error.ts';
 import { BackupKey } from '../objects/backup-key.ts';
 import { type BackupRecord, fileHashesOf } from '../repository/backup-record.ts';
@@ -158,12 +158,7 @@ describe.each(['first', 'copy'] as const)('in the %s destination', (place) => {
   ])('a missing %s is repaired automatically', async (_, path) => {
     targets[place].objects.delete(path);
     nowMs += MINUTE_MS;
-    await eventually('it is repaired', () =>
-      expectRestorable(place).then(
-        () => true,
-        () => false,
-      ),
-    );
+    await eventually('it is repaired', () => succeeds(expectRestorable(place)));
   });
 
   test('a verification fails until the latest write is archived', async () => {

@@ -5,7 +5,7 @@
  */
 import { type LogEntry, Limits } from '@kvstore/contract';
 import { logIndex, SeededRandom } from '@kvstore/std';
-import { amount, eventually, TcpProxy } from '@kvstore/testing';
+import { amount, eventually, succeeds, TcpProxy } from '@kvstore/testing';
 import {
   Harness,
   type RunningArchiver,
@@ -143,12 +143,7 @@ class Run {
 
   async #restartServer(): Promise<void> {
     await this.harness.server.restart();
-    await eventually('the admin is back', () =>
-      this.harness.admin.flush().then(
-        () => true,
-        () => false,
-      ),
-    );
+    await eventually('the admin is back', () => succeeds(this.harness.admin.flush()));
   }
 
   async #breakNetwork(): Promise<void> {

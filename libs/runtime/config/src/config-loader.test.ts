@@ -1,5 +1,6 @@
 import { FEATURE_OPTIONS, type FeatureConfig } from '@kvstore/features/options';
 import { StartError } from '@kvstore/lifecycle';
+import { succeeds } from '@kvstore/testing';
 import { loadConfig, type ConfigSources } from './config-loader.ts';
 import { type Config, type ConfigField, configTable, variableOf } from './config-table.ts';
 import { secretFault } from './secret-file.ts';
@@ -226,10 +227,7 @@ test('for every secret option, a changed file has a fault if a start refuses it'
     if (!option.secret) continue;
     for (const secret of ['', ' ', 'short', key]) {
       const inputs = { env: { [`${variableOf(option)}_FILE`]: 's' }, files: { s: secret } };
-      const starts = await load(inputs).then(
-        () => true,
-        () => false,
-      );
+      const starts = await succeeds(load(inputs));
       const isValid = secretFault(field as ConfigField, secret) === undefined;
       expect([field, secret, isValid]).toEqual([field, secret, starts]);
     }

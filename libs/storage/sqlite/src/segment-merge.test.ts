@@ -13,7 +13,7 @@ import {
   type SegmentOptions,
 } from '@kvstore/lsm';
 import { assert, DiskError, encodeUtf8, SeededRandom, type Disk } from '@kvstore/std';
-import { FaultyDisk, positionAt } from '@kvstore/testing';
+import { FaultyDisk, positionAt, succeeds } from '@kvstore/testing';
 import { cleanUp, PowerCutDisk, temporaryRoot } from './engine.test-support.ts';
 import { SegmentDirectory } from './segment-directory.ts';
 import { SegmentThread } from './segment-thread.ts';
@@ -190,10 +190,7 @@ describe('a merge', () => {
       let power!: PowerCutDisk;
       const made = await bench((root) => (power = new PowerCutDisk(root)).disk);
       power.cutAfter(steps);
-      isWhole = await made.directory.merge(made.task).then(
-        () => true,
-        () => false,
-      );
+      isWhole = await succeeds(made.directory.merge(made.task));
       await made.directory.close();
       await power.cut(new SeededRandom(steps));
       const directory = new SegmentDirectory(

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { NodeDisk } from '@kvstore/disk';
 import type { LsmStore } from '@kvstore/lsm';
 import { DiskError, SeededRandom } from '@kvstore/std';
-import { FaultyDisk, Gate, ManualTimers, some } from '@kvstore/testing';
+import { FaultyDisk, Gate, ManualTimers, some, succeeds } from '@kvstore/testing';
 import { openConnection } from './driver.ts';
 import {
   contents,
@@ -134,10 +134,7 @@ describe('a crash while a snapshot is received and installed', () => {
   /** Resolves with whether the snapshot was installed. */
   async function work(root: string, power: PowerCutDisk): Promise<boolean> {
     const target = await openEngine(root, { disk: power.disk });
-    const installed = await installInto(target).then(
-      () => true,
-      () => false,
-    );
+    const installed = await succeeds(installInto(target));
     await target.close().catch(() => undefined);
     return installed;
   }
