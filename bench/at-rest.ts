@@ -39,40 +39,36 @@ interface Store extends System {
 
 export async function measureAtRest(options: AtRestOptions): Promise<AtRestFigures> {
   requireTools(['wrk']);
-  const teardown = new Teardown();
-  try {
-    const directory = teardown.temporaryDirectory();
-    const documents = new Documents(options.megabytes);
-    const stores: Store[] = [];
-    const firstRangeMs: number[] = [];
-    for (const start of starters(documents, options, directory, teardown)) {
-      const filled = await start();
-      progress(`${filled.name}: putting ${documents.count} documents`);
-      await documents.fill(filled);
-      await untilRest(filled, 0);
-      await filled.stop();
-      const store = await start();
-      firstRangeMs.push(await documents.timeFirstRange(store.etcdUrl));
-      progress(
-        `${store.name}: the first range of ${FIRST_RANGE_KEYS} took ${firstRangeMs.at(-1)} ms`,
-      );
-      stores.push(store);
-    }
-    const rows = [];
-    for (const read of Object.keys(READS) as ReadName[]) {
-      const loads = stores.map((store) => loadOf(read, store, documents, directory, teardown));
-      for (const store of stores) await documents.checkSample(store, read);
-      rows.push(rowOf(read, await runRounds(stores, loads, options)));
-    }
-    const memoryMB = stores.map((store) =>
-      sum(proportionalMemory(store.processes()).map(({ megabytes }) => megabytes)),
+  await using teardown = new Teardown();
+  const directory = teardown.temporaryDirectory();
+  const documents = new Documents(options.megabytes);
+  const stores: Store[] = [];
+  const firstRangeMs: number[] = [];
+  for (const start of starters(documents, options, directory, teardown)) {
+    const filled = await start();
+    progress(`${filled.name}: putting ${documents.count} documents`);
+    await documents.fill(filled);
+    await untilRest(filled, 0);
+    await filled.stop();
+    const store = await start();
+    firstRangeMs.push(await documents.timeFirstRange(store.etcdUrl));
+    progress(
+      `${store.name}: the first range of ${FIRST_RANGE_KEYS} took ${firstRangeMs.at(-1)} ms`,
     );
-    const figures = { documents: documents.count, rows, firstRangeMs, memoryMB };
-    process.stderr.write(`\n${atRestTable(figures)}\n\n`);
-    return figures;
-  } finally {
-    await teardown.run();
+    stores.push(store);
   }
+  const rows = [];
+  for (const read of Object.keys(READS) as ReadName[]) {
+    const loads = stores.map((store) => loadOf(read, store, documents, directory, teardown));
+    for (const store of stores) await documents.checkSample(store, read);
+    rows.push(rowOf(read, await runRounds(stores, loads, options)));
+  }
+  const memoryMB = stores.map((store) =>
+    sum(proportionalMemory(store.processes()).map(({ megabytes }) => megabytes)),
+  );
+  const figures = { documents: documents.count, rows, firstRangeMs, memoryMB };
+  process.stderr.write(`\n${atRestTable(figures)}\n\n`);
+  return figures;
 }
 
 /** Ours, then etcd. Each function starts its store on the same directory every time. */

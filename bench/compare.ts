@@ -23,29 +23,25 @@ export async function benchCompare(args: readonly string[]): Promise<unknown> {
   });
   const options = { ...readPairOptions(given), callCounts: !given['no-counts'] };
   const { layout, atFollower, values } = options;
-  const teardown = new Teardown();
-  try {
-    const directory = teardown.temporaryDirectory();
-    const certificate = options.tls ? makeCertificate(directory) : undefined;
-    const sides = (['head', 'base'] as const).map((name) => ({
-      name,
-      variables: {
-        ...variablesOf('env', given.env),
-        ...variablesOf(`${name}-env`, given[`${name}-env`]),
-      },
-      checkout: builtCheckout(given[name], join(directory, name, 'checkout')),
-    }));
-    const systems = await Promise.all(
-      sides.map(async ({ name, variables, checkout }): Promise<System> => {
-        const own = { checkout, variables, certificate, layout, atFollower, values };
-        const cluster = await startKvstoreCluster(join(directory, name), teardown, own);
-        const settings = Object.entries(variables).map((pair) => pair.join('='));
-        return { ...cluster, name, title: `${name} (${[given[name], ...settings].join(' ')})` };
-      }),
-    );
-    const runs = await runPairs(systems, options, directory, teardown);
-    return pairsReport({ benchmark: 'compare', runs, options, directory });
-  } finally {
-    await teardown.run();
-  }
+  await using teardown = new Teardown();
+  const directory = teardown.temporaryDirectory();
+  const certificate = options.tls ? makeCertificate(directory) : undefined;
+  const sides = (['head', 'base'] as const).map((name) => ({
+    name,
+    variables: {
+      ...variablesOf('env', given.env),
+      ...variablesOf(`${name}-env`, given[`${name}-env`]),
+    },
+    checkout: builtCheckout(given[name], join(directory, name, 'checkout')),
+  }));
+  const systems = await Promise.all(
+    sides.map(async ({ name, variables, checkout }): Promise<System> => {
+      const own = { checkout, variables, certificate, layout, atFollower, values };
+      const cluster = await startKvstoreCluster(join(directory, name), teardown, own);
+      const settings = Object.entries(variables).map((pair) => pair.join('='));
+      return { ...cluster, name, title: `${name} (${[given[name], ...settings].join(' ')})` };
+    }),
+  );
+  const runs = await runPairs(systems, options, directory, teardown);
+  return pairsReport({ benchmark: 'compare', runs, options, directory });
 }

@@ -17,26 +17,22 @@ const WINDOW_MS = 20_000;
 export async function benchIdle(args: readonly string[]): Promise<unknown> {
   const given = parseOptions(args, { layout: { type: 'string', default: 'services' } });
   const layout = layoutOption(given.layout);
-  const teardown = new Teardown();
-  try {
-    const directory = teardown.temporaryDirectory();
-    const cluster = await startKvstoreCluster(directory, teardown, { layout });
-    await sleep(CALM_MS);
-    const start = performance.now();
-    const watch = monitorCpu(() => cluster.processes());
-    await sleep(WINDOW_MS);
-    const used = watch.read();
-    const elapsedMs = performance.now() - start;
-    const memory = proportionalMemory(cluster.processes());
-    const processes = used.map(({ name, micros }) => ({
-      name,
-      cpuPercent: round(micros / 10 / elapsedMs),
-      memoryMB: memory.find((one) => one.name === name)?.megabytes ?? Number.NaN,
-    }));
-    return report(processes, directory);
-  } finally {
-    await teardown.run();
-  }
+  await using teardown = new Teardown();
+  const directory = teardown.temporaryDirectory();
+  const cluster = await startKvstoreCluster(directory, teardown, { layout });
+  await sleep(CALM_MS);
+  const start = performance.now();
+  const watch = monitorCpu(() => cluster.processes());
+  await sleep(WINDOW_MS);
+  const used = watch.read();
+  const elapsedMs = performance.now() - start;
+  const memory = proportionalMemory(cluster.processes());
+  const processes = used.map(({ name, micros }) => ({
+    name,
+    cpuPercent: round(micros / 10 / elapsedMs),
+    memoryMB: memory.find((one) => one.name === name)?.megabytes ?? Number.NaN,
+  }));
+  return report(processes, directory);
 }
 
 interface IdleProcess {

@@ -55,29 +55,25 @@ export async function benchJobs(args: readonly string[]): Promise<JobFigures> {
   });
   const rounds = positiveInteger('rounds', given.rounds, 3);
   const commit = describeCommit();
-  const teardown = new Teardown();
-  try {
-    const clients = {
-      KVStore: KvClient,
-      'its last release': releasedClient().KvClient,
-    };
-    const systems = [...(await startOurs(clients, teardown)), await startBullMq(teardown)];
-    const results = await compare(systems, WARM_UP_ROUNDS + rounds);
-    progress('a slow worker');
-    const figures = {
-      benchmark: 'jobs',
-      commit,
-      rounds,
-      machine: machine(teardown.temporaryDirectory()),
-      titles: systems.map(({ title }) => title),
-      results: [...results, ...(await measureDownloads(systems))],
-    };
-    process.stderr.write(`${tableOf(figures)}\n`);
-    if (given.publish) writeJobPage(figures);
-    return figures;
-  } finally {
-    await teardown.run();
-  }
+  await using teardown = new Teardown();
+  const clients = {
+    KVStore: KvClient,
+    'its last release': releasedClient().KvClient,
+  };
+  const systems = [...(await startOurs(clients, teardown)), await startBullMq(teardown)];
+  const results = await compare(systems, WARM_UP_ROUNDS + rounds);
+  progress('a slow worker');
+  const figures = {
+    benchmark: 'jobs',
+    commit,
+    rounds,
+    machine: machine(teardown.temporaryDirectory()),
+    titles: systems.map(({ title }) => title),
+    results: [...results, ...(await measureDownloads(systems))],
+  };
+  process.stderr.write(`${tableOf(figures)}\n`);
+  if (given.publish) writeJobPage(figures);
+  return figures;
 }
 
 /** Each round has every work on every system, so that a drift of the machine affects all alike. */

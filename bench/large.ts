@@ -28,15 +28,11 @@ interface Result {
 export async function benchLarge(args: readonly string[]): Promise<unknown> {
   const options = optionsOf(args);
   checkSpace(Math.max(...options.sizesMB), options);
-  const teardown = new Teardown();
-  try {
-    const results: Result[] = [];
-    for (const mb of options.sizesMB) results.push(await runSize(mb, options, teardown));
-    printResults(results);
-    return { benchmark: 'large', machine: machine(tmpdir()), ...options, results };
-  } finally {
-    await teardown.run();
-  }
+  await using teardown = new Teardown();
+  const results: Result[] = [];
+  for (const mb of options.sizesMB) results.push(await runSize(mb, options, teardown));
+  printResults(results);
+  return { benchmark: 'large', machine: machine(tmpdir()), ...options, results };
 }
 
 function optionsOf(args: readonly string[]) {

@@ -17,27 +17,23 @@ import { Teardown } from './teardown.ts';
 export async function benchLight(args: readonly string[]): Promise<LightResult> {
   const options = readLightOptions(args);
   const commit = describeCommit();
-  const teardown = new Teardown();
-  try {
-    progress('starting the stores');
-    const contenders = await startContenders(options, teardown);
-    const host = machine(teardown.temporaryDirectory());
-    const { works, idle, warnings } = await measure(contenders, options);
-    const result = {
-      commit,
-      machine: host,
-      peer: (contenders.at(-1) as Contender).system.title,
-      sizes: options.sizes,
-      works,
-      idle,
-      warnings: [...machineWarnings(host), ...warnings],
-    };
-    printResult(result);
-    if (options.publish) writeLightPage(result);
-    return result;
-  } finally {
-    await teardown.run();
-  }
+  await using teardown = new Teardown();
+  progress('starting the stores');
+  const contenders = await startContenders(options, teardown);
+  const host = machine(teardown.temporaryDirectory());
+  const { works, idle, warnings } = await measure(contenders, options);
+  const result = {
+    commit,
+    machine: host,
+    peer: (contenders.at(-1) as Contender).system.title,
+    sizes: options.sizes,
+    works,
+    idle,
+    warnings: [...machineWarnings(host), ...warnings],
+  };
+  printResult(result);
+  if (options.publish) writeLightPage(result);
+  return result;
 }
 
 async function measure(contenders: readonly Contender[], { works, sizes }: LightOptions) {

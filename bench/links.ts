@@ -47,28 +47,24 @@ export async function benchLinks(args: readonly string[]): Promise<LinksResult> 
   const etcd = findEtcd();
   if (etcd === undefined) throw new UsageError('links compares with etcd: set ETCD_BIN');
   const large = network.mbit === undefined ? undefined : new Values('random', LARGE_VALUE_BYTES);
-  const teardown = new Teardown();
-  try {
-    const directory = teardown.temporaryDirectory();
-    const checkout = builtCheckout(given.checkout, teardown.temporaryDirectory());
-    const hosts = createHosts(network, PEER_PORTS, teardown);
-    const clusters = [
-      await startNodes(hosts, directory, checkout),
-      await startEtcdMembers(hosts, directory, etcd),
-    ];
-    const rounds = new Map<Cluster, Round[]>(clusters.map((cluster) => [cluster, []]));
-    for (const cluster of clusters) await runRound(cluster, large, seconds);
-    for (let number = 1; number <= roundCount; number++) {
-      progress(`round ${number} of ${roundCount}`);
-      for (const cluster of clusters.reverse())
-        rounds.get(cluster)?.push(await runRound(cluster, large, seconds));
-    }
-    const result = summarize(network, [...rounds.values()]);
-    print(result);
-    return result;
-  } finally {
-    await teardown.run();
+  await using teardown = new Teardown();
+  const directory = teardown.temporaryDirectory();
+  const checkout = builtCheckout(given.checkout, teardown.temporaryDirectory());
+  const hosts = createHosts(network, PEER_PORTS, teardown);
+  const clusters = [
+    await startNodes(hosts, directory, checkout),
+    await startEtcdMembers(hosts, directory, etcd),
+  ];
+  const rounds = new Map<Cluster, Round[]>(clusters.map((cluster) => [cluster, []]));
+  for (const cluster of clusters) await runRound(cluster, large, seconds);
+  for (let number = 1; number <= roundCount; number++) {
+    progress(`round ${number} of ${roundCount}`);
+    for (const cluster of clusters.reverse())
+      rounds.get(cluster)?.push(await runRound(cluster, large, seconds));
   }
+  const result = summarize(network, [...rounds.values()]);
+  print(result);
+  return result;
 }
 
 function summarize(network: Network, sides: readonly (readonly Round[])[]): LinksResult {

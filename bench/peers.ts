@@ -62,23 +62,19 @@ async function measureLayout(
   const options = readPairOptions(given);
   const variables = variablesOf('env', given.env);
   const cpuProfiles = profileDirectory(given['cpu-prof']);
-  const teardown = new Teardown();
-  try {
-    const directory = teardown.temporaryDirectory();
-    const certificate = options.tls ? makeCertificate(directory) : undefined;
-    const { layout, atFollower, values } = options;
-    const own = { cpuProfiles, certificate, layout, atFollower, variables, values };
-    const [ours, peer] = await Promise.all([
-      startKvstoreCluster(directory, teardown, own),
-      startPeer(!given['no-etcd'], directory, teardown, certificate, values),
-    ]);
-    const systems = typeof peer === 'string' ? [ours] : [ours, peer];
-    const runs = await runPairs(systems, options, directory, teardown);
-    const skipped = typeof peer === 'string' ? [peer] : [];
-    return pairsReport({ benchmark: 'peers', runs, options, directory, skipped, onFigures });
-  } finally {
-    await teardown.run();
-  }
+  await using teardown = new Teardown();
+  const directory = teardown.temporaryDirectory();
+  const certificate = options.tls ? makeCertificate(directory) : undefined;
+  const { layout, atFollower, values } = options;
+  const own = { cpuProfiles, certificate, layout, atFollower, variables, values };
+  const [ours, peer] = await Promise.all([
+    startKvstoreCluster(directory, teardown, own),
+    startPeer(!given['no-etcd'], directory, teardown, certificate, values),
+  ]);
+  const systems = typeof peer === 'string' ? [ours] : [ours, peer];
+  const runs = await runPairs(systems, options, directory, teardown);
+  const skipped = typeof peer === 'string' ? [peer] : [];
+  return pairsReport({ benchmark: 'peers', runs, options, directory, skipped, onFigures });
 }
 
 /** Returns the running peer, or the reason why it is skipped. */

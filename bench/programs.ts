@@ -86,34 +86,30 @@ async function measureLayout(layout: Layout, given: Options): Promise<ProgramsRe
   const rounds = positiveInteger('rounds', given.rounds, 3);
   const seconds = positiveInteger('ms', given.ms) / 1_000;
   const node = execFileSync(given.node, ['--version'], { encoding: 'utf8' }).trim();
-  const teardown = new Teardown();
-  try {
-    const directory = teardown.temporaryDirectory();
-    const contenders = await startStores(layout, given, directory, teardown);
-    const runtime = {
-      node: given.node,
-      authorityFile: given.tls ? authorityFile(directory) : undefined,
-      preload: given.import === undefined ? undefined : resolve(given.import),
-      cpuProfiles: profileDirectory(given['cpu-prof']),
-    };
-    const programs = new Map<Contender, RunningProgram>();
-    for (const contender of contenders)
-      programs.set(contender, await RunningProgram.start(contender, runtime, teardown));
-    const works = await runRounds(programs, rounds, seconds);
-    const result = {
-      layout,
-      tls: given.tls,
-      node,
-      rounds,
-      seconds,
-      machine: machine(directory),
-      works,
-    };
-    process.stderr.write(`${titleOf(result)}\n\n${tableOf(works)}\n\n`);
-    return result;
-  } finally {
-    await teardown.run();
-  }
+  await using teardown = new Teardown();
+  const directory = teardown.temporaryDirectory();
+  const contenders = await startStores(layout, given, directory, teardown);
+  const runtime = {
+    node: given.node,
+    authorityFile: given.tls ? authorityFile(directory) : undefined,
+    preload: given.import === undefined ? undefined : resolve(given.import),
+    cpuProfiles: profileDirectory(given['cpu-prof']),
+  };
+  const programs = new Map<Contender, RunningProgram>();
+  for (const contender of contenders)
+    programs.set(contender, await RunningProgram.start(contender, runtime, teardown));
+  const works = await runRounds(programs, rounds, seconds);
+  const result = {
+    layout,
+    tls: given.tls,
+    node,
+    rounds,
+    seconds,
+    machine: machine(directory),
+    works,
+  };
+  process.stderr.write(`${titleOf(result)}\n\n${tableOf(works)}\n\n`);
+  return result;
 }
 
 async function startStores(

@@ -66,30 +66,26 @@ export function soakOptions(args: readonly string[]): SoakOptions {
 
 export async function benchSoak(args: readonly string[]): Promise<unknown> {
   const options = soakOptions(args);
-  const teardown = new Teardown();
-  try {
-    const directory = teardown.temporaryDirectory();
-    const node = await startKvstoreNode(directory, undefined, teardown);
-    const { http } = await node.endpoints();
-    await keepShortHistory(http);
-    const writers = new SoakLoad([http, 'put', String(options.clients)], options.data, teardown);
-    while (writers.count.answered < options.data.keys) await sleep(100);
-    const readers = new SoakLoad([http, 'get', String(READERS)], options.data, teardown);
-    const samples = await watchNode(node, directory, writers, readers, options.minutes);
-    await Promise.all([writers.stop(), readers.stop()]);
-    const trends = print(samples);
-    const restart = await restartNode(node, directory, options.data, teardown);
-    return {
-      benchmark: 'soak',
-      machine: machine(directory),
-      ...options,
-      ...restart,
-      trends,
-      samples,
-    };
-  } finally {
-    await teardown.run();
-  }
+  await using teardown = new Teardown();
+  const directory = teardown.temporaryDirectory();
+  const node = await startKvstoreNode(directory, undefined, teardown);
+  const { http } = await node.endpoints();
+  await keepShortHistory(http);
+  const writers = new SoakLoad([http, 'put', String(options.clients)], options.data, teardown);
+  while (writers.count.answered < options.data.keys) await sleep(100);
+  const readers = new SoakLoad([http, 'get', String(READERS)], options.data, teardown);
+  const samples = await watchNode(node, directory, writers, readers, options.minutes);
+  await Promise.all([writers.stop(), readers.stop()]);
+  const trends = print(samples);
+  const restart = await restartNode(node, directory, options.data, teardown);
+  return {
+    benchmark: 'soak',
+    machine: machine(directory),
+    ...options,
+    ...restart,
+    trends,
+    samples,
+  };
 }
 
 async function keepShortHistory(http: string): Promise<void> {

@@ -22,14 +22,10 @@ interface Start {
 
 export async function benchStart(args: readonly string[]): Promise<unknown> {
   parseOptions(args, {});
-  const teardown = new Teardown();
-  try {
-    const starts: Start[] = [];
-    for (let start = 0; start < STARTS; start++) starts.push(await startOnce(teardown));
-    return report(starts, teardown.temporaryDirectory());
-  } finally {
-    await teardown.run();
-  }
+  await using teardown = new Teardown();
+  const starts: Start[] = [];
+  for (let start = 0; start < STARTS; start++) starts.push(await startOnce(teardown));
+  return report(starts, teardown.temporaryDirectory());
 }
 
 async function startOnce(teardown: Teardown): Promise<Start> {

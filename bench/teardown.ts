@@ -46,6 +46,10 @@ export class Teardown {
     return this.#running;
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.run();
+  }
+
   #end(why: string, code: number): void {
     // Only the first failure is printed, because later ones are its consequences.
     if (!this.#ending) process.stderr.write(`${why}\n`);

@@ -51,30 +51,26 @@ export async function benchThroughput(args: readonly string[]): Promise<unknown>
     streams: positiveInteger('streams', given.streams),
   };
   const commit = describeCommit();
-  const teardown = new Teardown();
-  try {
-    const directory = teardown.temporaryDirectory();
-    const checkout = builtCheckout(given.checkout, join(directory, 'checkout'));
-    const results = { reads: [] as Capacity[], writes: [] as Capacity[] };
-    for (const nodes of new Set(sizes)) {
-      const options = { checkout, nodes, layout: 'nodes' } as const;
-      const cluster = await startKvstoreCluster(join(directory, `${nodes}`), teardown, options);
-      const { reads, writes } = await measureCluster(cluster, plan);
-      results.reads.push(reads);
-      results.writes.push(writes);
-      await cluster.stop();
-    }
-    const table = capacityTable(results);
-    const on = machine(directory);
-    process.stderr.write(`\n${table}\n\n`);
-    if (given.publish) {
-      const block = `Commit \`${commit}\`, on ${on.cpus} cores of ${on.model}.\n\n${table}`;
-      replaceBlocks('throughput', { 'docs/internals/benchmarks.md': block });
-    }
-    return { benchmark: 'throughput', machine: on, ...plan, results };
-  } finally {
-    await teardown.run();
+  await using teardown = new Teardown();
+  const directory = teardown.temporaryDirectory();
+  const checkout = builtCheckout(given.checkout, join(directory, 'checkout'));
+  const results = { reads: [] as Capacity[], writes: [] as Capacity[] };
+  for (const nodes of new Set(sizes)) {
+    const options = { checkout, nodes, layout: 'nodes' } as const;
+    const cluster = await startKvstoreCluster(join(directory, `${nodes}`), teardown, options);
+    const { reads, writes } = await measureCluster(cluster, plan);
+    results.reads.push(reads);
+    results.writes.push(writes);
+    await cluster.stop();
   }
+  const table = capacityTable(results);
+  const on = machine(directory);
+  process.stderr.write(`\n${table}\n\n`);
+  if (given.publish) {
+    const block = `Commit \`${commit}\`, on ${on.cpus} cores of ${on.model}.\n\n${table}`;
+    replaceBlocks('throughput', { 'docs/internals/benchmarks.md': block });
+  }
+  return { benchmark: 'throughput', machine: on, ...plan, results };
 }
 
 function clusterSize(text: string): number {

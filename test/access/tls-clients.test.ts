@@ -56,18 +56,17 @@ with grpc.secure_channel('${node.grpc}', trusted) as channel:
   'a page writes, reads and watches (chromium in PATH, or CHROME_BIN)',
   async () => {
     const spki = certificate.publicKey.export({ type: 'spki', format: 'der' });
-    const browser = await Browser.start([createHash('sha256').update(spki).digest('base64')]);
-    try {
-      const { outputFiles } = await build({
-        stdin: { contents: `export * from '@kvstore/client'`, resolveDir: root },
-        bundle: true,
-        write: false,
-        format: 'iife',
-        globalName: 'kvstore',
-        platform: 'browser',
-      });
-      await browser.open(node.rest);
-      const told = await browser.evaluate(`${outputFiles[0]?.text ?? ''};(async () => {
+    await using browser = await Browser.start([createHash('sha256').update(spki).digest('base64')]);
+    const { outputFiles } = await build({
+      stdin: { contents: `export * from '@kvstore/client'`, resolveDir: root },
+      bundle: true,
+      write: false,
+      format: 'iife',
+      globalName: 'kvstore',
+      platform: 'browser',
+    });
+    await browser.open(node.rest);
+    const told = await browser.evaluate(`${outputFiles[0]?.text ?? ''};(async () => {
         const user = { username: 'ann', password: '${PASSWORD}' };
         const kv = new kvstore.KvClient(location.origin, { user });
         const changes = kv.watch('page');
@@ -76,9 +75,6 @@ with grpc.secure_channel('${node.grpc}', trusted) as channel:
         const refused = await new kvstore.KvClient(location.origin).get('page').catch((e) => e.code);
         return [(await kv.get('page')).value, (await changes.next()).value.type, refused];
       })()`);
-      expect(told).toEqual(['v', 'put', 'UNAUTHENTICATED']);
-    } finally {
-      await browser.close();
-    }
+    expect(told).toEqual(['v', 'put', 'UNAUTHENTICATED']);
   },
 );

@@ -62,26 +62,18 @@ describe('a node that cannot start', () => {
   test('because the data directory cannot be written to says so', async () => {
     const data = join(directory.path, 'data');
     mkdirSync(data);
-    const { unmount } = mountTmpfs(data, 'ro,size=1m');
-    try {
-      expect(await refusal()).toContain('DATA_DIR_NOT_WRITABLE');
-    } finally {
-      unmount();
-    }
+    using _disk = mountTmpfs(data, 'ro,size=1m');
+    expect(await refusal()).toContain('DATA_DIR_NOT_WRITABLE');
   });
 
   longTest()('because only its segments cannot be written to says so', async () => {
     const node = await Member.start({ dataDir: directory.path });
     await node.kill();
     const segments = join(directory.path, 'data/standalone/storage/g0/segments');
-    const { unmount } = mountTmpfs(segments, 'ro,size=1m');
-    try {
-      const output = await refusal();
-      expect(output).toContain('DATA_DIR_NOT_WRITABLE');
-      expect(output).toContain(segments);
-    } finally {
-      unmount();
-    }
+    using _disk = mountTmpfs(segments, 'ro,size=1m');
+    const output = await refusal();
+    expect(output).toContain('DATA_DIR_NOT_WRITABLE');
+    expect(output).toContain(segments);
   });
 
   longTest()(

@@ -128,14 +128,10 @@ const testInBrowser = browserPath === undefined ? test.skip : test;
 testInBrowser(
   'the console shows state and conflicts (chromium in PATH, or CHROME_BIN)',
   async () => {
-    const browser = await Browser.start();
-    try {
-      const page = new ConsolePage(browser);
-      await page.open(stopped.url, '#cluster');
-      await page.shows('Active-active namespace carts: It has stopped');
-      await page.shows(/carts stopped \d+ s 0 1/);
-    } finally {
-      await browser.close();
-    }
+    await using browser = await Browser.start();
+    const page = new ConsolePage(browser);
+    await page.open(stopped.url, '#cluster');
+    await page.shows('Active-active namespace carts: It has stopped');
+    await page.shows(/carts stopped \d+ s 0 1/);
   },
 );

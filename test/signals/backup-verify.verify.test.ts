@@ -31,32 +31,28 @@ test.each([
   ['second', 'copying the backups has resumed'],
 ])('verification fails while the %s destination is read-only or full', async (name, line) => {
   for (const each of ['first', 'second']) mkdirSync(path(each));
-  const disk = mountTmpfs(path(name), 'size=8m');
-  try {
-    const env = {
-      KVSTORE_BACKUP_FOLDER: path('first'),
-      KVSTORE_BACKUP_COPY_FOLDER: path('second'),
-    };
-    const node = await startInstalled({ dataDir: path('node'), env });
-    await succeed(node, 'backup verify');
-    expect(node.output).not.toContain(line);
+  using _disk = mountTmpfs(path(name), 'size=8m');
+  const env = {
+    KVSTORE_BACKUP_FOLDER: path('first'),
+    KVSTORE_BACKUP_COPY_FOLDER: path('second'),
+  };
+  const node = await startInstalled({ dataDir: path('node'), env });
+  await succeed(node, 'backup verify');
+  expect(node.output).not.toContain(line);
 
-    await remount(path(name), 'ro');
-    await expectFailure(node, 'TARGET_DENIED');
-    await remount(path(name), 'rw');
-    await succeed(node, 'backup verify');
-    expect(node.output).toContain(line);
+  await remount(path(name), 'ro');
+  await expectFailure(node, 'TARGET_DENIED');
+  await remount(path(name), 'rw');
+  await succeed(node, 'backup verify');
+  expect(node.output).toContain(line);
 
-    await fillDisk(path(name, 'ballast'));
-    await expectFailure(node, 'TARGET_FULL');
-    rmSync(path(name, 'ballast'));
-    await succeed(node, 'put last 1');
-    await succeed(node, 'backup verify');
-    await node.kill();
-    expect(
-      await succeed(node, `restore --data-dir ${path('new')} --backup-folder ${path(name)}`),
-    ).toContain(' 3 keys');
-  } finally {
-    disk.unmount();
-  }
+  await fillDisk(path(name, 'ballast'));
+  await expectFailure(node, 'TARGET_FULL');
+  rmSync(path(name, 'ballast'));
+  await succeed(node, 'put last 1');
+  await succeed(node, 'backup verify');
+  await node.kill();
+  expect(
+    await succeed(node, `restore --data-dir ${path('new')} --backup-folder ${path(name)}`),
+  ).toContain(' 3 keys');
 });

@@ -17,27 +17,23 @@ export async function tryLine(line: Line, fault: Fault, target: Target): Promise
   const untilAll = (colour: Colour, seconds: number, when: string): Promise<number[]> =>
     Promise.all(signals.map((signal) => until(colour, signal, target, { seconds, when })));
   await line.prepare?.(target);
-  const writer = setInterval(() => void write(target).catch(() => undefined), WRITE_EVERY_MS);
+  using _writer = setInterval(() => void write(target).catch(() => undefined), WRITE_EVERY_MS);
   let redAfter = [0];
-  try {
-    await untilAll('green', GREEN_SECONDS_MAX, 'before the fault');
-    await withFault(fault.inject, target, async () => {
-      if (line.isHarmless === true) {
-        const endMs = performance.now() + withinSeconds * 1_000;
-        while (performance.now() < endMs) {
-          await sleep(READ_PAUSE_MS);
-          await untilAll('green', 0, 'during a harmless fault');
-        }
-      } else {
-        redAfter = await untilAll('red', withinSeconds, 'after the fault');
+  await untilAll('green', GREEN_SECONDS_MAX, 'before the fault');
+  await withFault(fault.inject, target, async () => {
+    if (line.isHarmless === true) {
+      const endMs = performance.now() + withinSeconds * 1_000;
+      while (performance.now() < endMs) {
+        await sleep(READ_PAUSE_MS);
+        await untilAll('green', 0, 'during a harmless fault');
       }
-      await until('green', readiness(line), target, { seconds: 5, when: 'during the fault' });
-    });
-    await untilAll('green', GREEN_SECONDS_MAX, 'after the repair');
-    return Math.max(...redAfter);
-  } finally {
-    clearInterval(writer);
-  }
+    } else {
+      redAfter = await untilAll('red', withinSeconds, 'after the fault');
+    }
+    await until('green', readiness(line), target, { seconds: 5, when: 'during the fault' });
+  });
+  await untilAll('green', GREEN_SECONDS_MAX, 'after the repair');
+  return Math.max(...redAfter);
 }
 
 type Colour = 'green' | 'red';

@@ -190,6 +190,10 @@ export class Browser {
     rmSync(this.#profile, { recursive: true, force: true, maxRetries: 5 });
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
   async #call(method: string, params: object = {}): Promise<Record<string, unknown>> {
     const id = ++this.#calls;
     const answer = new Promise<Message>((resolve) => this.#waiting.set(id, resolve));

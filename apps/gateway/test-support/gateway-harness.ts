@@ -133,6 +133,10 @@ export class GatewayHarness {
     await this.gateway.close(1_000);
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
   /** `path` is sent unchanged; `fetch` would normalise it. */
   request(path: string, init: RequestOptions = {}, edge: HttpEdge = 'hot'): Promise<Answer> {
     return rawRequest(this.gateway.httpPort, path, init, edge);

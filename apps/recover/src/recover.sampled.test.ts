@@ -329,21 +329,17 @@ describe('recovery refuses with a one-line reason and changes nothing, for', () 
     const small = join(directory.path, 'small');
     mkdirSync(small);
     for (let megabytes = 36; ; megabytes += 16) {
-      const { unmount } = mountTmpfs(small, `size=${megabytes}m`);
-      try {
-        cpSync(whole, small, { recursive: true });
-        dataDir = small;
-        const before = contentOf(small);
-        const done = await run().catch((error: unknown) => error as Error);
-        if (typeof done === 'string') {
-          expect(megabytes).toBeGreaterThan(36);
-          return;
-        }
-        expect([megabytes, asStartError(done)?.code]).toEqual([megabytes, 'DISK_FULL']);
-        expect(contentOf(small)).toEqual(before);
-      } finally {
-        unmount();
+      using _disk = mountTmpfs(small, `size=${megabytes}m`);
+      cpSync(whole, small, { recursive: true });
+      dataDir = small;
+      const before = contentOf(small);
+      const done = await run().catch((error: unknown) => error as Error);
+      if (typeof done === 'string') {
+        expect(megabytes).toBeGreaterThan(36);
+        return;
       }
+      expect([megabytes, asStartError(done)?.code]).toEqual([megabytes, 'DISK_FULL']);
+      expect(contentOf(small)).toEqual(before);
     }
   });
 });

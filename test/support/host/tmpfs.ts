@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { eventually, needs, needsRootOnLinux } from '@kvstore/testing';
 
 /** Mounts a tmpfs at `path`; the caller calls `unmount`. `options` as `mount -o` takes them. */
-export function mountTmpfs(path: string, options: string): { unmount(): void } {
+export function mountTmpfs(path: string, options: string): Disposable & { unmount(): void } {
   needsRootOnLinux();
   const mounted = spawnSync('mount', ['-t', 'tmpfs', '-o', options, 'tmpfs', path], {
     encoding: 'utf8',
@@ -13,7 +13,8 @@ export function mountTmpfs(path: string, options: string): { unmount(): void } {
   // In most containers, root may not mount either.
   needs(!/permission denied/i.test(mounted.stderr), 'the permission to mount a tmpfs');
   if (mounted.status !== 0) throw new Error(`cannot mount a tmpfs: ${mounted.stderr.trim()}`);
-  return { unmount: () => void spawnSync('umount', ['-l', path]) };
+  const unmount = () => void spawnSync('umount', ['-l', path]);
+  return { unmount, [Symbol.dispose]: unmount };
 }
 
 /**

@@ -158,30 +158,22 @@ describe('a folder', () => {
   });
 
   test('a full folder gives TARGET_FULL, and still accepts objects that fit', async () => {
-    const small = mountTmpfs(folder.path, 'size=1m');
-    try {
-      await target.put('c/old', partsOf('old'));
-      const put = target.put('c/large', partsOf(new Uint8Array(2 * 1024 * 1024)));
-      await expect(put).rejects.toMatchObject({ code: 'TARGET_FULL', retryable: true });
-      await target.put('c/small', partsOf(new Uint8Array(512 * 1024)));
-      expect((await listed(target, '')).map(({ path }) => path)).toEqual(['c/old', 'c/small']);
-    } finally {
-      small.unmount();
-    }
+    using _small = mountTmpfs(folder.path, 'size=1m');
+    await target.put('c/old', partsOf('old'));
+    const put = target.put('c/large', partsOf(new Uint8Array(2 * 1024 * 1024)));
+    await expect(put).rejects.toMatchObject({ code: 'TARGET_FULL', retryable: true });
+    await target.put('c/small', partsOf(new Uint8Array(512 * 1024)));
+    expect((await listed(target, '')).map(({ path }) => path)).toEqual(['c/old', 'c/small']);
   });
 
   test('a read-only folder can be read, and writing gives TARGET_DENIED', async () => {
-    const writable = mountTmpfs(folder.path, 'size=1m');
-    try {
-      await target.put('c/a', partsOf('a'));
-      expect(spawnSync('mount', ['-o', 'remount,ro', folder.path]).status).toBe(0);
-      expect((await contentOf(target.get('c/a'))).toString()).toBe('a');
-      expect(await listed(target, '')).toEqual([{ path: 'c/a', bytes: 1 }]);
-      for (const use of [() => target.put('c/b', partsOf('b')), () => target.remove('c/a')]) {
-        await expect(use()).rejects.toMatchObject({ code: 'TARGET_DENIED', retryable: false });
-      }
-    } finally {
-      writable.unmount();
+    using _writable = mountTmpfs(folder.path, 'size=1m');
+    await target.put('c/a', partsOf('a'));
+    expect(spawnSync('mount', ['-o', 'remount,ro', folder.path]).status).toBe(0);
+    expect((await contentOf(target.get('c/a'))).toString()).toBe('a');
+    expect(await listed(target, '')).toEqual([{ path: 'c/a', bytes: 1 }]);
+    for (const use of [() => target.put('c/b', partsOf('b')), () => target.remove('c/a')]) {
+      await expect(use()).rejects.toMatchObject({ code: 'TARGET_DENIED', retryable: false });
     }
   });
 });

@@ -166,27 +166,23 @@ const topic = 'changes';
   });
 
   longTest()('it logs in with SASL over TLS', async () => {
-    const folder = temporaryDirectory();
-    try {
-      const { server, client } = certificatesIn(folder.path);
-      const [cert, key, ca] = [server.certFile, server.keyFile, client.ca_file].map((each) =>
-        readFileSync(each),
-      );
-      const login = { user: 'kv', password: 'right' };
-      await start({ tls: { cert, key, ca, requestCert: true }, login });
-      const place = { url: `tls://127.0.0.1:${mock.port}`, topic };
-      const fields = { ...place, sasl: 'PLAIN', ...login, ...client };
-      const last = await (await open(fields)).deliver([eventOf('a')], NEVER);
-      await (await open(fields)).deliver([eventOf('b')], NEVER, last);
-      expect(logged).toEqual([]);
-      expect(await mock.records(topic)).toHaveLength(2);
-      await expect(open({ ...fields, password: 'wrong' })).rejects.toThrow(
-        /SASL Authentication failed/i,
-      );
-      await expect(open(place)).rejects.toThrow(/certificate/);
-    } finally {
-      folder.remove();
-    }
+    using folder = temporaryDirectory();
+    const { server, client } = certificatesIn(folder.path);
+    const [cert, key, ca] = [server.certFile, server.keyFile, client.ca_file].map((each) =>
+      readFileSync(each),
+    );
+    const login = { user: 'kv', password: 'right' };
+    await start({ tls: { cert, key, ca, requestCert: true }, login });
+    const place = { url: `tls://127.0.0.1:${mock.port}`, topic };
+    const fields = { ...place, sasl: 'PLAIN', ...login, ...client };
+    const last = await (await open(fields)).deliver([eventOf('a')], NEVER);
+    await (await open(fields)).deliver([eventOf('b')], NEVER, last);
+    expect(logged).toEqual([]);
+    expect(await mock.records(topic)).toHaveLength(2);
+    await expect(open({ ...fields, password: 'wrong' })).rejects.toThrow(
+      /SASL Authentication failed/i,
+    );
+    await expect(open(place)).rejects.toThrow(/certificate/);
   });
 });
 
