@@ -1,4 +1,4 @@
-import { median, percentiles, tailOf } from './statistics.ts';
+import { median, percentiles } from './statistics.ts';
 
 test('the median of an even number of values is the mean of the two in the middle', () => {
   expect(median([9, 1, 4])).toBe(4);
@@ -10,9 +10,4 @@ test('percentiles are values that were measured, by nearest rank', () => {
   const values = Array.from({ length: 200 }, (_, at) => 200 - at);
   expect(percentiles(values)).toEqual({ p50: 100, p95: 190, p99: 198 });
   expect(percentiles([7])).toEqual({ p50: 7, p95: 7, p99: 7 });
-});
-
-test('the tail includes p99.9', () => {
-  const values = Array.from({ length: 2_000 }, (_, at) => at + 1);
-  expect(tailOf(values)).toEqual({ p50: 1_000, p95: 1_900, p99: 1_980, p999: 1_998 });
 });

@@ -22,16 +22,6 @@ export function percentiles(values: readonly number[]): Percentiles {
   return { p50: ranked(sorted, 0.5), p95: ranked(sorted, 0.95), p99: ranked(sorted, 0.99) };
 }
 
-/** Percentiles including p99.9. */
-export interface Tail extends Percentiles {
-  readonly p999: number;
-}
-
-export function tailOf(values: readonly number[]): Tail {
-  const sorted = values.toSorted((a, b) => a - b);
-  return { ...percentiles(sorted), p999: ranked(sorted, 0.999) };
-}
-
 /** The median of each percentile. */
 export function medianPercentiles(all: readonly Percentiles[]): Percentiles {
   return {

@@ -1,4 +1,4 @@
-import { capacityOf, capacityTable, medianCapacity, pairTable } from './capacity.ts';
+import { capacityOf, capacityTable, medianCapacity } from './capacity.ts';
 
 const threads = ['main', 'main', 'consensus'].map((name, tid) => ({
   name,
@@ -38,15 +38,4 @@ test('the table has medians, and the errors of all rounds', () => {
   const one = medianCapacity([10, 20, 90].map((requests) => measured([requests], [1000])));
   const table = capacityTable({ reads: [one] }).replaceAll(/ +/g, ' ');
   expect(table).toContain('| reads | 1 | 20 | - | 3 | 20,000 | node-0: main |');
-});
-
-test('the ratio of several threads to one is taken round by round', () => {
-  const rounds = (...counts: number[]) => counts.map((requests) => measured([requests], [1000]));
-  const pair = {
-    work: 'get',
-    connections: 64,
-    several: rounds(30, 40, 160),
-    single: rounds(10, 20, 40),
-  };
-  expect(pairTable('node', [pair])).toMatch(/40,000 \/ 20,000 .*\n.* 3.00 \(2.00–4.00\)/);
 });

@@ -5,8 +5,7 @@
 import type { LoadResult } from '../load/load.ts';
 import { median, sum } from '../measure/statistics.ts';
 import type { ByThread, Thread } from '../measure/threads.ts';
-import { ratioOf } from './pair-summary.ts';
-import { cell, markdownTable, ratioCell } from './table.ts';
+import { cell, markdownTable } from './table.ts';
 
 export interface Capacity {
   readonly nodes: number;
@@ -86,42 +85,6 @@ export function capacityTable(works: Readonly<Record<string, readonly Capacity[]
   return markdownTable(
     ['work', 'nodes', 'measured, a second', 'p50 ms', 'errors', 'capacity', 'busiest thread'],
     rows,
-  );
-}
-
-/** The rounds of one workload, with several gateway threads and with a single one. */
-export interface CapacityPair {
-  readonly work: string;
-  /** The connections to each node. */
-  readonly connections: number;
-  readonly several: Capacity[];
-  readonly single: Capacity[];
-}
-
-/** A column for each workload. The ratio is taken round by round. */
-export function pairTable(title: string, pairs: readonly CapacityPair[]): string {
-  const row = (name: string, of: (side: Capacity) => string) => [
-    name,
-    ...pairs.map(({ several, single }) =>
-      [several, single].map(medianCapacity).map(of).join(' / '),
-    ),
-  ];
-  const capacities = (rounds: readonly Capacity[]) => rounds.map(({ capacity }) => capacity);
-  const ratios = pairs.map(({ several, single }) =>
-    ratioOf(capacities(several), capacities(single)),
-  );
-  return markdownTable(
-    [title, ...pairs.map(({ work }) => `\`${work}\``)],
-    [
-      ['connections to each node', ...pairs.map(({ connections }) => cell(connections))],
-      row('capacity, requests a second', ({ capacity }) => rate(capacity)),
-      ['ratio (min–max)', ...ratios.map(ratioCell)],
-      row('CPU µs: busiest main thread', ({ mainMicros }) => cell(mainMicros, 1)),
-      row('CPU µs: busiest other thread', ({ otherMicros }) => cell(otherMicros, 1)),
-      row('CPU µs: all threads', ({ totalMicros }) => cell(totalMicros, 1)),
-      row('requests a second on the shared cores', ({ perSecond }) => rate(perSecond)),
-      row('errors', ({ errors }) => cell(errors)),
-    ],
   );
 }
 

@@ -17,8 +17,6 @@ export type ReplyOf<Name extends OperationName> = Draft<ReplyMessageOf<Name>>;
 type Streams = typeof streams;
 export type StreamName = keyof Streams;
 export type StreamRequestOf<Name extends StreamName> = MessageOf<Streams[Name]['request']>;
-/** One reply of a streaming method. */
-export type StreamReplyOf<Name extends StreamName> = Draft<MessageOf<Streams[Name]['reply']>>;
 
 export function streamOf<Name extends StreamName>(name: Name): Streams[Name] {
   return streams[name];

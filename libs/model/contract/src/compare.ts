@@ -14,7 +14,6 @@ const BYTES_MAX = 16 * 1024 * 1024;
 
 export type CompareRequest = ValueOf<typeof REQUEST>;
 export type SumRequest = Extract<CompareRequest, { kind: 'sum' }>;
-export type SelfCheckRequest = Extract<CompareRequest, { kind: 'look' }>;
 const REQUEST = union('unknown comparison', {
   /**
    * Asks for the checksum of the slice at `from`. The sum covers the revisions from `oldest` to

@@ -76,7 +76,7 @@ export {
   encodeCompareReply,
   encodeCompareRequest,
 } from './compare.ts';
-export type { CompareReply, CompareRequest, SelfCheckRequest, SumRequest } from './compare.ts';
+export type { CompareReply, CompareRequest, SumRequest } from './compare.ts';
 export {
   tryRequestControl,
   clusterIdOf,

@@ -214,7 +214,6 @@ export type {
 } from './keys/ordered-store.ts';
 export { decodeOutcomes, encodeOutcomes } from './outcomes/outcome-codec.ts';
 export {
-  type AccessSetOutcome,
   type BatchOutcome,
   type HeavyCommand,
   type DefinitionChangedOutcome,
@@ -245,7 +244,7 @@ export {
   type ChangeSource,
   runChanges,
 } from './queries/changes.ts';
-export type { ChunkQuery, ChunkResult } from './queries/chunk.ts';
+export type { ChunkQuery } from './queries/chunk.ts';
 export type { DefinitionsResult } from './queries/definitions.ts';
 export type { HistoryQuery, HistoryResult } from './queries/history.ts';
 export { ItemWriter } from './queries/item-writer.ts';

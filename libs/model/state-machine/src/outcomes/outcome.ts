@@ -289,7 +289,6 @@ export type RangeDeletedOutcome = Declared<'range-deleted'>;
 export type LeaseRevokedOutcome = Declared<'lease-revoked'>;
 export type RetainedOutcome = Declared<'retained'>;
 export type UploadOutcome = Declared<'upload'>;
-export type AccessSetOutcome = Declared<'access-set'>;
 export type DefinitionChangedOutcome = Declared<'definition-changed'>;
 export type CompactionMarkedOutcome = Declared<'marked'>;
 export type WorkLimitOutcome = Declared<'work-limit'>;

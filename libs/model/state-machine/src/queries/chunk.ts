@@ -13,7 +13,6 @@ export const CHUNK_QUERY = struct({
   n: Field.u32,
 });
 
-export type ChunkResult = ValueOf<typeof CHUNK_RESULT>;
 export const CHUNK_RESULT = struct({
   /** Undefined if the history that contained the chunk was dropped. */
   chunk: optional(Field.bytes32),
