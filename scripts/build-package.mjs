@@ -39,6 +39,7 @@ const FILES = [
 const OTHER_INPUTS = [
   'node_modules/.package-lock.json',
   'tsconfig.base.json',
+  'tsconfig.workspace.json',
   'scripts/build-package.mjs',
   'scripts/bundle-options.mjs',
   'scripts/coverage/bundles.mjs',
