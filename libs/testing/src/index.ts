@@ -4,53 +4,44 @@
  */
 export { answerControl } from './answer-control.ts';
 export { diskConformance } from './disk-conformance.ts';
-export type { DiskHarness } from './disk-conformance.ts';
 export { failNext, FaultyDisk, Gate, stallSyncs } from './disk-faults.ts';
-export type { DiskHook, DiskOperation, DiskOperationKind } from './disk-faults.ts';
+export type { DiskOperation, DiskOperationKind } from './disk-faults.ts';
 export { MemoryDisk, UNSYNCED_FATES } from './disk-memory.ts';
 export type { UnsyncedFate } from './disk-memory.ts';
 export { filesBelow, filesMatching } from './files-below.ts';
 export { MemoryKeyring } from './keyring-memory.ts';
 export { makeBase, makeBody, makeEntries } from './log-entries.ts';
 export { hardStateConformance, logStoreConformance } from './log-store-conformance.ts';
-export type { StoreHarness } from './log-store-conformance.ts';
 export { MemoryHardState, MemoryLogStore } from './log-store-memory.ts';
 export { ManualTimers, stoppedClock } from './disk-timers.ts';
 export { VirtualTime } from './virtual-time.ts';
 export { busConformance } from './bus-conformance.ts';
-export type { BusPair } from './bus-conformance.ts';
 export { hostileBytes } from './hostile-bytes.ts';
 export type { HostileDecoder } from './hostile-bytes.ts';
 export { MemoryEngineFiles, MemoryIncomingFiles } from './engine-files-memory.ts';
 export { openMemoryEngine, openMemoryStore } from './engine-memory.ts';
 export { eventually, LocalCluster, realClock, realTimers } from './local-cluster.ts';
-export type { LocalClusterOptions, MemberStores } from './local-cluster.ts';
+export type { MemberStores } from './local-cluster.ts';
 export { amount, IS_CI, longTest, some, someInCi } from './evidence.ts';
 export { freePort, freeUdpPort, listenLocally } from './free-port.ts';
 export { NatsServer } from './nats-server.ts';
-export type { NatsServerOptions } from './nats-server.ts';
 export { needs, needsLinux, needsNatsServer, needsRootOnLinux } from './requirements.ts';
 export { runSeed } from './run-seed.ts';
 export { Dice, forSeeds, jsonLike } from './seeded-input.ts';
 export { SteadyTime } from './steady-time.ts';
 export { Stopwatch } from './stopwatch.ts';
 export { plain, positionAt } from './log-positions.ts';
-export { orderedStoreConformance, replicaStoreConformance } from './ordered-store-conformance.ts';
-export type { StoreLifecycle } from './ordered-store-conformance.ts';
 export { MemoryOrderedStore, shortestHead } from './ordered-store-memory.ts';
 export { cursorOver } from './pair-cursor-memory.ts';
 export { changes, history, lease, range } from './queries.ts';
 export { MemoryReplicaStore } from './replica-store-memory.ts';
 export { SlowReplicaStore } from './slow-replica-store.ts';
 export { MemoryManifest, MemorySegmentStore } from './segment-store-memory.ts';
-export type { SegmentHook } from './segment-store-memory.ts';
 export {
-  type CheckCounts,
   type CheckOptions,
   type CheckResult,
   checkLinearizability,
   describeCheck,
-  type GivenUp,
   type Violation,
 } from './linearizability/linearizability.ts';
 export type {
@@ -69,17 +60,12 @@ export {
   checkActs,
   checkSerializability,
   describeSerialCheck,
-  type SerialCheck,
 } from './linearizability/serializability.ts';
 export type {
   AnyOperation,
-  CarriedOut,
   Compare,
-  DeleteRangeOperation,
   Listed,
-  RangeOperation,
   Seen,
-  StepResult,
   TransactionOperation,
   TransactionStep,
 } from './linearizability/several-keys.ts';

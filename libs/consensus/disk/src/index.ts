@@ -5,10 +5,9 @@
  */
 export { openBackupHold } from './backup-hold-file.ts';
 export { openHardState } from './hard-state-file.ts';
-export type { HardStateFile, HardStateOptions } from './hard-state-file.ts';
 export { clearMember, moveMember, prepareMember } from './member-folders.ts';
 export { NodeDisk } from './node-disk.ts';
 export { openSegmentedLog } from './open-segmented-log.ts';
-export type { SegmentedLog, SegmentedLogOptions } from './segmented-log.ts';
+export type { SegmentedLog } from './segmented-log.ts';
 export { openStarts } from './start-file.ts';
 export type { StartFileOptions } from './start-file.ts';

@@ -4,7 +4,6 @@
  */
 export type { ArchiveSource, ArchiveState } from './log/archive-source.ts';
 export type { BackupHoldStore } from './log/backup-needs.ts';
-export { ClusterClock } from './clock/cluster-clock.ts';
 export { checkAndRecordStart } from './start/disk-starts.ts';
 export type { StartStore } from './start/disk-starts.ts';
 export { decideFounding, decideRejoin } from './start/founding.ts';
@@ -17,17 +16,10 @@ export {
   encodeLogBase,
 } from './wire/log-base-codec.ts';
 export { LogError } from './log/log-store.ts';
-export type { HardStateStore, LogErrorCode, LogStore, RecoveredLog } from './log/log-store.ts';
+export type { HardStateStore, LogStore, RecoveredLog } from './log/log-store.ts';
 export { Sequencer } from './sequencer.ts';
 export { lastConfigurationOf } from './start/create-core.ts';
-export { defaultSequencerConfig } from './sequencer-options.ts';
 export type { SequencerConfig, SequencerOptions } from './sequencer-options.ts';
-export type {
-  ClockNotice,
-  MemberChange,
-  MemberPart,
-  SequencerCounters,
-  SequencerNotice,
-} from './sequencer-report.ts';
+export type { ClockNotice, MemberChange, SequencerNotice } from './sequencer-report.ts';
 export { renewStart, takePart } from './start/take-part.ts';
-export type { StartNotice, TakePartOptions } from './start/take-part.ts';
+export type { StartNotice } from './start/take-part.ts';

@@ -54,4 +54,4 @@ export type {
   Route,
 } from './schema.ts';
 export { operationNames, operationOf, streamOf } from './table.ts';
-export type { OperationName, ReplyOf, RequestOf, StreamName, StreamRequestOf } from './table.ts';
+export type { OperationName, ReplyOf, RequestOf, StreamRequestOf } from './table.ts';

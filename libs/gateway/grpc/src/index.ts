@@ -7,5 +7,5 @@ export { RpcServer } from './grpc/rpc-server.ts';
 export type { Metadata } from './grpc/metadata.ts';
 export type { Status } from './grpc/status.ts';
 export type { StreamCall, StreamHandler } from './grpc/stream-call.ts';
-export type { UnaryCall, UnaryHandler } from './grpc/unary-call.ts';
+export type { UnaryCall } from './grpc/unary-call.ts';
 export { HTTP2_LIMITS } from './http2/limits.ts';

@@ -5,14 +5,12 @@
  */
 export { HealthModule } from './health/health.module.ts';
 export { HttpApp } from './http/http-app.ts';
-export type { HttpAppOptions } from './http/http-app.ts';
 export { CorsPolicy, type SenderHead, senderHeadOf } from './http/cross-origin.ts';
 export { httpLimits } from './http/http-limits.ts';
 export { excludingBackpressure } from './http/backpressure-time.ts';
 export { closingResponse } from './http/client-error.ts';
 export type { HttpLimits } from './http/http-limits.ts';
 export type { HttpReply, HttpRequest } from './http/http-types.ts';
-export type { UpgradeHandler } from './http/web-sockets.ts';
 export {
   problemResponse,
   closesConnection,
@@ -21,7 +19,7 @@ export {
   RELEASE_HEADER,
   writeProblem,
 } from './http/problem.ts';
-export type { Problem, ProblemHeaders } from './http/problem.ts';
+export type { Problem } from './http/problem.ts';
 export { REQUEST_ID_HEADER, requestIdOf } from './http/request-id.ts';
 export type { HotRoutes } from './http/hot-routes.ts';
 export { claimName } from './control/claim-name.ts';

@@ -6,7 +6,6 @@
  */
 export { JoinedBus } from './joined-bus.ts';
 export type { LinkEndpoint } from './links/dial-link.ts';
-export type { LinkIdentity } from './links/handshake.ts';
 export type { LinkCall, LinkFault } from './links/link-error.ts';
 export { LinkListener } from './links/link-listener.ts';
 export type { LinkRefusal } from './links/link-listener.ts';
@@ -17,9 +16,9 @@ export type { Delivery } from './memory/memory-bus.ts';
 export { MeshBus } from './mesh/mesh-bus.ts';
 export { MeshPeers } from './mesh/mesh-peers.ts';
 export { NatsBus } from './nats/nats-bus.ts';
-export type { BusCounters, BusEvent, NatsBusOptions } from './nats/nats-bus.ts';
+export type { BusEvent } from './nats/nats-bus.ts';
 export { BusConnectError, connectOnce } from './nats/nats-connect.ts';
-export type { BusConnectErrorCode, NatsServerInfo } from './nats/nats-connect.ts';
+export type { BusConnectErrorCode } from './nats/nats-connect.ts';
 export type { NatsProbe } from './nats/nats-probe.ts';
 export { PortBus } from './port/port-bus.ts';
 export { openPort } from './port/port-channel.ts';

@@ -6,11 +6,8 @@
  */
 export { ArchiveKeys } from './archive-keys.ts';
 export { Archiver } from './archiver.ts';
-export type { ArchiverOptions } from './archiver.ts';
-export type { ArchiverConfig } from './archiver-config.ts';
 export { ArchiverPhase } from './archiver-report.ts';
-export type { ArchiverCounters, ArchiverEvent, ArchiverStatus } from './archiver-report.ts';
+export type { ArchiverEvent } from './archiver-report.ts';
 export { Loss } from './inspection.ts';
 export { StreamArchive } from './stream-archive.ts';
-export type { StreamArchiveCounters, StreamArchiveOptions } from './stream-archive.ts';
 export { StreamErrorKind } from './stream-error.ts';

@@ -45,7 +45,7 @@ export {
   isProposableBatch,
   isRegistrationBatch,
 } from './batch.ts';
-export type { BatchHeader, EntryBody, EntryHeader } from './batch.ts';
+export type { EntryHeader } from './batch.ts';
 export { type BeaconSpace, STORAGE_SILENT_MS } from './beacon.ts';
 export { decodeFollowerState, encodeFollowerState } from './follower-state.ts';
 export type { DiskState, FollowerState } from './follower-state.ts';
@@ -97,7 +97,6 @@ export {
   CONTENT_CODINGS,
   isContentCoding,
 } from './entry-checks.ts';
-export type { ContentCoding } from './entry-checks.ts';
 export { requestHello } from './hello.ts';
 export type { Hello, HelloRequest, MemberHello } from './hello.ts';
 export {
@@ -115,7 +114,7 @@ export {
   LIVE,
 } from './entries.ts';
 export { type CommitNotice, decodeCommitNotice, encodeCommitNotice } from './commit-notice.ts';
-export type { Archived, Live, LogEntry, Pull, PullReply } from './entries.ts';
+export type { Live, LogEntry, Pull, PullReply } from './entries.ts';
 export { CONDITION_REASONS, type ConditionReason, isConditionReason } from './condition-reasons.ts';
 export {
   conditionFailed,
@@ -144,7 +143,7 @@ export { payloadBytes, payloadParts } from './payload.ts';
 export type { Payload } from './payload.ts';
 export type { Frame, FrameIdentity, FrameSecret, Sender } from './frame.ts';
 export { LeaseBoard } from './lease-board.ts';
-export type { GrantedLease, Moment } from './lease-board.ts';
+export type { Moment } from './lease-board.ts';
 export { Limits, SAMPLES_SEPARATOR } from './limits.ts';
 export { isDirectoryFault, memberFaults } from './member-faults.ts';
 export { faultLineOf, faultsOf, problem, problemLine } from './problems.ts';
@@ -197,7 +196,7 @@ export {
   WORK_REPORT_MS_MAX,
   type WorkReport,
 } from './own-work.ts';
-export type { ConsensusSpace, HistoryHold, ShortDisk } from './space.ts';
+export type { HistoryHold, ShortDisk } from './space.ts';
 export type { OutcomeRoute, Propose, ProposeReply } from './propose.ts';
 export {
   beginQueryReply,

@@ -18,7 +18,6 @@ export { ACCESS_DOCUMENT_BYTES_MAX, type StoredRules } from './access-rules.ts';
 export type { ApplyFeature } from './features/apply-feature.ts';
 export { encodeBareRecord } from './records/bare-record.ts';
 export { invalidContent, isKey, isNamespace } from './command-validity.ts';
-export type { AdvanceRevisionCommand } from './commands/advance-revision.ts';
 export {
   changeDefinition,
   type DefinitionChange,
@@ -27,7 +26,6 @@ export {
 } from './commands/change-definition.ts';
 export {
   commandBytesMax,
-  type CommandHeader,
   decodeCommand,
   encodeCommand,
   requiredLevelOf,
@@ -36,30 +34,20 @@ export type {
   Batch,
   Command,
   EncodableCommand,
-  MalformedCommand,
   WriteCommand,
   WriteRequest,
 } from './commands/command.ts';
-export type { CompactCommand } from './commands/compact.ts';
 export { type Content, createRevisionAfter } from './commands/content.ts';
 export { deleteRange, type DeleteRangeCommand } from './commands/delete-range.ts';
 export type { DeleteCommand } from './commands/delete.ts';
-export type { LeaseGrantCommand } from './commands/lease-grant.ts';
-export type { LeaseKeepAliveCommand } from './commands/lease-keep-alive.ts';
-export type { LeaseRevokeCommand } from './commands/lease-revoke.ts';
 export { invalidPatch, mergePatch } from './commands/merge-patch.ts';
-export type { PutUploadCommand } from './commands/put-upload.ts';
 export type { PutCommand } from './commands/put.ts';
 export type { RaiseLevelCommand } from './commands/raise-level.ts';
 export { EXEMPT, needsSchemaDigest, NO_SCHEMAS, SCHEMAS_LEVEL } from './commands/schema-digest.ts';
-export type { KeepAliveCommand, RegisterSessionCommand } from './commands/session.ts';
-export { setAccess, type SetAccessCommand } from './commands/set-access.ts';
-export { setRetention, type SetRetentionCommand } from './commands/set-retention.ts';
-export type { SetTtlCommand } from './commands/set-ttl.ts';
+export { setAccess } from './commands/set-access.ts';
+export { setRetention } from './commands/set-retention.ts';
 export type { TransactionCommand } from './commands/transaction.ts';
 export type { UploadBeginCommand } from './commands/upload-begin.ts';
-export type { UploadChunkCommand } from './commands/upload-chunk.ts';
-export type { UploadDiscardCommand } from './commands/upload-discard.ts';
 export type { WriteType } from './commands/write-type.ts';
 export type { Condition, Tag, Write } from './commands/write.ts';
 export { type Compare, comparedLength, comparisonHolds, holdsByLength } from './keys/compare.ts';
@@ -93,7 +81,6 @@ export {
   FIRST_RELEASE_LEVEL,
   TRANSACTION_UPLOADS_LEVEL,
   RESTORED_METADATA_LEVEL,
-  WORK_LIMIT_LEVEL,
 } from './feature-level.ts';
 export { readU32, readU64, u64Bytes, utf8Length } from './records/fixed-fields.ts';
 export type {
@@ -171,7 +158,7 @@ export {
   type NewValue,
   tagBytesOf,
 } from './keys/key-change.ts';
-export { Keyspace, type ReadResult } from './keys/keyspace.ts';
+export { Keyspace } from './keys/keyspace.ts';
 export { after } from './expiry/log-time.ts';
 export {
   type Branch,
@@ -244,8 +231,6 @@ export {
   type ChangeSource,
   runChanges,
 } from './queries/changes.ts';
-export type { ChunkQuery } from './queries/chunk.ts';
-export type { DefinitionsResult } from './queries/definitions.ts';
 export type { HistoryQuery, HistoryResult } from './queries/history.ts';
 export { ItemWriter } from './queries/item-writer.ts';
 export type { TrackedStore } from './dead-ranges/tracked-store.ts';
@@ -254,7 +239,7 @@ export { surveyKeys } from './queries/range-surveys.ts';
 export { KeyWalk } from './queries/key-walk.ts';
 export type { NamespaceCount } from './queries/known-counts.ts';
 export type { FoundLease, LeaseQuery, LeaseResult } from './queries/lease.ts';
-export type { LeasesQuery, LeasesResult } from './queries/leases.ts';
+export type { LeasesResult } from './queries/leases.ts';
 export type {
   NamespacesPosition,
   NamespacesQuery,
@@ -275,7 +260,6 @@ export {
   keyAttributesQuery,
   boundsOf,
   offsetAfterDelimiter,
-  type RangeProjection,
   type RangeQuery,
 } from './queries/range.ts';
 export {
@@ -309,16 +293,9 @@ export {
   type AppliedEntry,
   AppliedResult,
   StateMachine,
-  type StateMachineOptions,
   type Statistics,
 } from './state-machine.ts';
-export {
-  needsSameAppliedIndex,
-  STATE_START,
-  StateSum,
-  type SumLimits,
-  type SumPoint,
-} from './state-sum.ts';
+export { needsSameAppliedIndex, STATE_START, StateSum, type SumPoint } from './state-sum.ts';
 export {
   type Chunks,
   decodeRecord,
@@ -330,7 +307,6 @@ export {
   readValueLength,
   readLiveVersion,
   type StoredRecord,
-  type TombstoneCause,
   type TombstoneRecord,
   type ValueRecord,
   writtenAt,
@@ -357,7 +333,7 @@ export { WORK_LIMIT_MAX, WORK_LIMIT_MIN, type WorkLimit, workLimitFor } from './
 export { STEP_WORK_BUDGET, type WorkMeter, type WorkObserver } from './work/work-meter.ts';
 export { workLimitText } from './work/work-refusals.ts';
 export { SMALL_TRANSACTION_MAX } from './commands/transaction.ts';
-export { type RangeScan, rangeScanBytes } from './transactions/range-scan.ts';
+export { rangeScanBytes } from './transactions/range-scan.ts';
 export {
   countKey,
   emptySummary,

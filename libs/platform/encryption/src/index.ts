@@ -7,13 +7,7 @@ export { FileCipher, NONCE_BYTES, TAG_BYTES } from './file-cipher.ts';
 export { KeyServiceError, KeyUnavailableError, missingKey } from './key-unavailable-error.ts';
 export { unwrapDataKeys } from './keyring.ts';
 export type { DataKey, Keyring, EncryptableData, EncryptionUsage } from './keyring.ts';
-export {
-  decodeWrappedKey,
-  encodeWrappedKey,
-  KEY_ID_BYTES,
-  keyIdText,
-  WRAPPED_KEY_BYTES_MAX,
-} from './wrapped-key.ts';
+export { decodeWrappedKey, encodeWrappedKey, KEY_ID_BYTES, keyIdText } from './wrapped-key.ts';
 export type { WrappedKey } from './wrapped-key.ts';
 export { FileMasterKey } from './master/file-master-key.ts';
 export { kmsMasterKey, vaultMasterKey } from './master/key-services.ts';

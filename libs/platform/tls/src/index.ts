@@ -1,7 +1,6 @@
 /** tls: loads certificates from files, and terminates TLS in front of a server for another protocol. */
 export {
   type Identity,
-  type IdentityFiles,
   isSameIdentity,
   readAuthorities,
   readAuthoritiesSync,

@@ -9,19 +9,14 @@ export { ClusterChoice } from './cluster-choice.ts';
 export { ClusterClient } from './cluster-client.ts';
 export type { ClusterClientOptions } from './cluster-client.ts';
 export { Definitions, type DefinitionsClient } from './definitions.ts';
-export { featureView, holdsLevel, levelRequirement, needsUpgrade } from './feature-view.ts';
+export { featureView, holdsLevel, needsUpgrade } from './feature-view.ts';
 export { BUSY_READS_MIN } from './read-rounds.ts';
 export type { ChangeSource, FeedSource, NextChanges } from './watch/change-source.ts';
 export { type IndexMatch, matchedChange, type WatchedIndex } from './watch/live/index-match.ts';
 export { STALLED_MS_MAX, stalledReader, tooManyWatchers, WatchHub } from './watch/watch-hub.ts';
-export type { WatchHubOptions } from './watch/watch-hub.ts';
 export { boundsOf, mapKeyOf, matchOf, rangeName } from './watch/watch-range.ts';
 export type { WatchRange } from './watch/watch-range.ts';
-export {
-  type SnapshotMarks,
-  type WatchedChange,
-  WatchedRevision,
-} from './watch/watched-revision.ts';
+export { type WatchedChange, WatchedRevision } from './watch/watched-revision.ts';
 export type { Delivered, Watch, WatchRequest, WatchSink } from './watch/watch.ts';
 export {
   followUpOptions,

@@ -15,7 +15,7 @@ export { HealthRegistry, unhealthyReason } from './monitoring/health-registry.ts
 export type { CheckResult, HealthQuery } from './monitoring/health-registry.ts';
 export { observeProcess, serveMetrics } from './monitoring/process-metrics.ts';
 export { joinCluster, connectToNats } from './join-cluster.ts';
-export type { NatsClusterConnection, ClusterConnection } from './join-cluster.ts';
+export type { ClusterConnection } from './join-cluster.ts';
 export {
   AllowedHosts,
   FORWARDED_HOST_FIELDS,
@@ -26,7 +26,6 @@ export { signingLanes } from './network/signing-lanes.ts';
 export { connectToMesh } from './network/mesh-connection.ts';
 export type { MeshConnection } from './network/mesh-connection.ts';
 export { persistPeers, readPeers, writePeers } from './files/peers-file.ts';
-export type { KnownPeers } from './files/peers-file.ts';
 export { restartForNewStore } from './restart.ts';
 export { addressesOf, startBanner } from './start-banner.ts';
 export type { Addresses } from './start-banner.ts';
@@ -47,7 +46,6 @@ export {
 } from './network/plain-traffic.ts';
 export { openNatsTls } from './network/nats-tls.ts';
 export { openLinks } from './network/open-links.ts';
-export type { LinkedLanes, LinksOptions } from './network/open-links.ts';
 export { openMember } from './open-member.ts';
 export { configureOutbound } from './network/configure-outbound.ts';
 export { runService } from './run-service.ts';
@@ -65,7 +63,6 @@ export { monitorFrames } from './monitoring/frame-monitor.ts';
 export { NameMonitor } from './monitoring/name-monitor.ts';
 export { SecretMonitor } from './monitoring/secret-monitor.ts';
 export { OtherStoreAlarm } from './monitoring/other-store-alarm.ts';
-export { monitorStalls } from './monitoring/stall-monitor.ts';
 export { storedSecrets } from './files/stored-secrets.ts';
 export { unfinishedWorkIn } from './files/unfinished-work.ts';
 export { ConnectionRoom } from './network/connection-room.ts';

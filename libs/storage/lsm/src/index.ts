@@ -5,16 +5,12 @@
  */
 export type { Cursor, Layer } from './cursor.ts';
 export { mergeRuns } from './compaction/merge.ts';
-export type { MergedRuns, MergeSources } from './compaction/merge.ts';
-export type { Rewrap } from './compaction/reseal.ts';
 export type { MergeResult, MergeTask } from './compaction/merge-task.ts';
 export { filterPrefixLengthOf, WHOLE_KEYS } from './key-rules.ts';
-export type { FilterRule, HistoryRules, KeyRules } from './key-rules.ts';
-export { DEFAULT_LSM_CONFIG, lsmConfig } from './lsm-config.ts';
+export type { KeyRules } from './key-rules.ts';
+export { lsmConfig } from './lsm-config.ts';
 export type { LsmConfig } from './lsm-config.ts';
 export { LsmEngine } from './lsm-engine.ts';
-export type { LsmOptions } from './lsm-engine.ts';
-export type { LsmStatistics } from './lsm-statistics.ts';
 export { LsmStore } from './lsm-store.ts';
 export type { LsmStoreOptions } from './lsm-store.ts';
 export { Memtable } from './memtable/memtable.ts';
@@ -49,9 +45,8 @@ export type { ReceivedSnapshot } from './snapshot/received-snapshot.ts';
 export { decodeSnapshotManifest, encodeSnapshotManifest } from './snapshot/snapshot-manifest.ts';
 export type { SnapshotSegment, SnapshotState } from './snapshot/snapshot-manifest.ts';
 export { TOMBSTONE } from './stored.ts';
-export type { FilterPrefixLength, Stored } from './stored.ts';
+export type { Stored } from './stored.ts';
 export { ManifestError } from './version/manifest-error.ts';
-export type { ManifestErrorCode } from './version/manifest-error.ts';
 export {
   applyEdit,
   EMPTY_MANIFEST,

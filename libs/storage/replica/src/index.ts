@@ -9,7 +9,7 @@ export type { EntryArchive } from './entry-archive.ts';
 export { Replica } from './replica.ts';
 export { ReceiveOutcome, SnapshotReceiver } from './snapshot-receiver.ts';
 export { StoragePeers } from './storage-peers.ts';
-export type { ReplicaCounters, ReplicaNotice, ReplicaOptions } from './replica-options.ts';
+export type { ReplicaNotice } from './replica-options.ts';
 export type {
   IncomingSnapshot,
   ReplicaStore,
