@@ -82,3 +82,5 @@ export {
 } from './test-frames.ts';
 export { rethrow } from './rethrow.ts';
 export { codeOf, succeeds } from './settled.ts';
+export { segmentWith } from './segment-metadata.ts';
+export { HandClock } from './hand-clock.ts';

@@ -38,6 +38,9 @@ import {
   type SequencerOptions,
 } from '@kvstore/sequencer';
 import { answerControl } from './answer-control.ts';
+import { MemoryHardState, MemoryLogStore } from './log-store-memory.ts';
+import { MemoryReplicaStore } from './replica-store-memory.ts';
+import { testIdentity } from './test-frames.ts';
 
 export const realClock: Clock = {
   monotonicMs: () => performance.now(),
@@ -67,11 +70,14 @@ export interface MemberStores {
 
 export interface LocalClusterOptions {
   readonly members: number;
-  /** `storeFailed` must be called for errors that no call to the store returns. */
-  readonly openStores: (
+  /**
+   * A store that is left out is in memory, and new at every start. `storeFailed` must be called for
+   * errors that no call to the store returns.
+   */
+  readonly openStores?: (
     node: NodeId,
     storeFailed: (error: unknown) => void,
-  ) => MemberStores | Promise<MemberStores>;
+  ) => Partial<MemberStores> | Promise<Partial<MemberStores>>;
   readonly config?: Partial<SequencerConfig>;
   readonly delivery?: Delivery;
   /** The pause between two comparisons of the storages' data. */
@@ -92,10 +98,7 @@ interface Member {
   readonly control: readonly BusSubscription[];
 }
 
-const CLUSTER = 'test';
 const CLUSTER_ID = '7e57c1a5-0000-4000-8000-000000000000';
-const GROUP = 'g0';
-const SECRET = new Uint8Array(32).fill(7);
 
 export class LocalCluster {
   /** A bus for each lane, as between nodes without nats-servers: a message on the wrong lane is lost. */
@@ -123,7 +126,7 @@ export class LocalCluster {
   }
 
   get identity() {
-    return { cluster: CLUSTER, group: GROUP, secret: SECRET };
+    return testIdentity;
   }
 
   async startAll(): Promise<void> {
@@ -132,9 +135,12 @@ export class LocalCluster {
 
   /** Resolves when the node takes part. A node that is not a founder waits until it is admitted. */
   async start(node: NodeId): Promise<void> {
-    const { log, hardStates, store } = await this.#options.openStores(node, (error) => {
+    const opened = await this.#options.openStores?.(node, (error) => {
       this.member(node).replica.handleFailure(error);
     });
+    const log = opened?.log ?? new MemoryLogStore();
+    const hardStates = opened?.hardStates ?? new MemoryHardState();
+    const store = opened?.store ?? new MemoryReplicaStore();
     const shared = {
       ...this.identity,
       node,

@@ -21,15 +21,7 @@ import { FrameCodec, Subjects } from '@kvstore/contract';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { SegmentThread } from '@kvstore/sqlite';
 import { decodeUtf8, logIndex, type LogIndex, revision, SeededRandom } from '@kvstore/std';
-import {
-  amount,
-  eventually,
-  LocalCluster,
-  MemoryHardState,
-  MemoryLogStore,
-  realClock,
-  realTimers,
-} from '@kvstore/testing';
+import { amount, eventually, LocalCluster, realClock, realTimers } from '@kvstore/testing';
 import { del, put } from '../../support/requests.ts';
 import { openFileStore } from '../../support/stored/file-store.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
@@ -60,7 +52,7 @@ beforeEach(async () => {
         setsAside: true,
         onFatal: failed,
       });
-      return { log: new MemoryLogStore(), hardStates: new MemoryHardState(), store };
+      return { store };
     },
   });
   await cluster.startAll();

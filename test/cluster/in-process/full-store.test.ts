@@ -4,13 +4,7 @@ import { isFailure, SpaceLevel } from '@kvstore/contract';
 import { IndexTable } from '@kvstore/features/indexes/apply';
 import type { Operation, WriteRequest } from '@kvstore/state-machine';
 import { type NodeId, revision } from '@kvstore/std';
-import {
-  eventually,
-  LocalCluster,
-  MemoryHardState,
-  MemoryLogStore,
-  MemoryReplicaStore,
-} from '@kvstore/testing';
+import { eventually, LocalCluster, MemoryLogStore } from '@kvstore/testing';
 import { addIndex } from '../../../libs/model/state-machine/src/features/indexes.test-support.ts';
 import { del, get, put } from '../../support/requests.ts';
 
@@ -38,7 +32,7 @@ beforeEach(async () => {
     openStores: () => {
       const log = new MemoryLogStore();
       logs.push(log);
-      return { log, hardStates: new MemoryHardState(), store: new MemoryReplicaStore() };
+      return { log };
     },
   });
   await cluster.startAll();

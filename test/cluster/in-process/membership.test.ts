@@ -10,13 +10,7 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import { type NodeId, nodeId } from '@kvstore/std';
-import {
-  eventually,
-  LocalCluster,
-  MemoryHardState,
-  MemoryLogStore,
-  MemoryReplicaStore,
-} from '@kvstore/testing';
+import { eventually, LocalCluster, MemoryReplicaStore } from '@kvstore/testing';
 import { get, put } from '../../support/requests.ts';
 import { Loops } from '../../support/workloads/loops.ts';
 
@@ -43,7 +37,7 @@ beforeEach(async () => {
     openStores: (node) => {
       const store = new MemoryReplicaStore();
       stores.set(node, store);
-      return { log: new MemoryLogStore(), hardStates: new MemoryHardState(), store };
+      return { store };
     },
   });
   await cluster.startAll();

@@ -8,15 +8,7 @@ import {
   workLimitFor,
   type WriteRequest,
 } from '@kvstore/state-machine';
-import {
-  eventually,
-  LocalCluster,
-  MemoryHardState,
-  MemoryLogStore,
-  openMemoryStore,
-  range,
-  realTimers,
-} from '@kvstore/testing';
+import { eventually, LocalCluster, openMemoryStore, range, realTimers } from '@kvstore/testing';
 
 const KEYS = NestedLimits.deletedKeysMax;
 const WRITE = { namespace: 'default', principal: 'alice', idempotencyKey: undefined } as const;
@@ -26,8 +18,6 @@ const ALL = { key: Buffer.from('k'), end: Buffer.alloc(0) };
 const cluster = new LocalCluster({
   members: 1,
   openStores: async (_node, onFatal) => ({
-    log: new MemoryLogStore(),
-    hardStates: new MemoryHardState(),
     store: await openMemoryStore({ timers: realTimers, keys: KEY_RULES, onFatal }),
   }),
 });

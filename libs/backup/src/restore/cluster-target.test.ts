@@ -8,15 +8,7 @@ import {
 } from '@kvstore/features/quotas/apply';
 import type { FoundDefinition } from '@kvstore/state-machine';
 import { crc32c, encodeUtf8, logTimeMs, type NodeId } from '@kvstore/std';
-import {
-  eventually,
-  LocalCluster,
-  MemoryHardState,
-  MemoryLogStore,
-  MemoryReplicaStore,
-  realClock,
-  realTimers,
-} from '@kvstore/testing';
+import { eventually, LocalCluster, realClock, realTimers } from '@kvstore/testing';
 import { areEqualValues } from '../scratch/compare.ts';
 import type { LiveKey } from '../scratch/live-keys.ts';
 import { ClusterTarget } from './cluster-target.ts';
@@ -35,14 +27,7 @@ let target: ClusterTarget;
 const stopping = new AbortController();
 
 beforeAll(async () => {
-  cluster = new LocalCluster({
-    members: 3,
-    openStores: () => ({
-      log: new MemoryLogStore(),
-      hardStates: new MemoryHardState(),
-      store: new MemoryReplicaStore(),
-    }),
-  });
+  cluster = new LocalCluster({ members: 3 });
   await cluster.startAll();
   client = cluster.client();
   await eventually('the cluster serves', () => client.notReadyReason === undefined);

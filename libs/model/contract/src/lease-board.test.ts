@@ -1,34 +1,17 @@
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
-import { type Clock, logIndex } from '@kvstore/std';
+import { logIndex } from '@kvstore/std';
+import { HandClock } from '@kvstore/testing';
 import { type GrantedLease, LeaseBoard } from './lease-board.ts';
 
-class Clocks implements Clock {
-  monotonic = 5_000;
-  wall = 1_700_000_000_000;
-
-  monotonicMs(): number {
-    return this.monotonic;
-  }
-
-  wallMs(): number {
-    return this.wall;
-  }
-
-  pass(ms: number): void {
-    this.monotonic += ms;
-    this.wall += ms;
-  }
-}
-
 describe('a lease board', () => {
-  let clocks: Clocks;
+  let clocks: HandClock;
   let written: LeaseBoard;
   /** The same board as another thread sees it. */
   let read: LeaseBoard;
 
   beforeEach(() => {
-    clocks = new Clocks();
+    clocks = new HandClock(5_000, 1_700_000_000_000);
     written = new LeaseBoard(clocks);
     read = new LeaseBoard(clocks, written.memory);
   });
@@ -95,7 +78,7 @@ describe('a lease board', () => {
 });
 
 test('a thread reads one lease atomically while another thread writes', async () => {
-  const clocks = new Clocks();
+  const clocks = new HandClock(5_000, 1_700_000_000_000);
   const board = new LeaseBoard(clocks);
   const writer = new Worker(join(import.meta.dirname, 'lease-writer.test-support.ts'), {
     workerData: { memory: board.memory, valid: board.now() },

@@ -1,14 +1,13 @@
 /** Feeds damaged bytes to every decoder of this lib, as if their checksums were right. */
 import { join } from 'node:path';
 import { chain, DecodeError, encodeUtf8, logIndex, term } from '@kvstore/std';
-import { hostileBytes } from '@kvstore/testing';
+import { hostileBytes, segmentWith } from '@kvstore/testing';
 import type { Cursor } from './cursor.ts';
 import { BlockIndex, encodeBlockIndex } from './segment/block-index.ts';
 import { BlockWriter } from './segment/block-writer.ts';
 import { Block } from './segment/block.ts';
 import { BloomFilter, BloomFilterBuilder, hashPrefix } from './segment/bloom-filter.ts';
 import {
-  Compression,
   decodeProperties,
   encodeProperties,
   type SegmentMetadata,
@@ -111,26 +110,17 @@ hostileBytes('bloom filter', {
 });
 
 const at = (index: number) => ({ index: logIndex(index), term: term(1), chain: chain(index * 7) });
-const segment = (id: number): SegmentMetadata => ({
-  formatVersion: 1,
-  compression: Compression.none,
-  historyBytes: 0,
-  rawBytes: 0,
-  newestRevision: 0,
-  values: [],
-  id,
-  label: 'c/g0/node-1',
-  level: 0,
-  position: at(id * 10),
-  entries: 3,
-  tombstones: 1,
-  blocks: 1,
-  firstKey: Uint8Array.of(1),
-  lastKey: Uint8Array.of(2, 3),
-  file: '',
-  bytes: 4096,
-  sha256: id.toString(16).padStart(64, '0'),
-});
+const segment = (id: number): SegmentMetadata =>
+  segmentWith(id, {
+    label: 'c/g0/node-1',
+    position: at(id * 10),
+    entries: 3,
+    tombstones: 1,
+    blocks: 1,
+    firstKey: Uint8Array.of(1),
+    lastKey: Uint8Array.of(2, 3),
+    file: '',
+  });
 hostileBytes('properties', {
   samples: [encodeProperties(segment(1))],
   decode: decodeProperties,

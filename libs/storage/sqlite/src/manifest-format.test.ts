@@ -11,7 +11,7 @@ import {
   type SegmentMetadata,
   VALUE_LEVEL,
 } from '@kvstore/lsm';
-import { positionAt } from '@kvstore/testing';
+import { positionAt, segmentWith } from '@kvstore/testing';
 import { DataSource } from 'typeorm';
 import { openConnection } from './driver.ts';
 import { cleanUp, temporaryRoot } from './engine.test-support.ts';
@@ -25,27 +25,7 @@ afterEach(() => {
 });
 
 function segment(id: number, over: Partial<SegmentMetadata> = {}): SegmentMetadata {
-  return {
-    id,
-    file: `${id}.segment`,
-    label: 'label',
-    level: 0,
-    formatVersion: 1,
-    compression: Compression.none,
-    position: positionAt(id * 10),
-    entries: 7,
-    tombstones: 2,
-    blocks: 3,
-    firstKey: Uint8Array.of(id),
-    lastKey: Uint8Array.of(id, 255),
-    historyBytes: 0,
-    rawBytes: 0,
-    newestRevision: 0,
-    values: [],
-    bytes: 4_096,
-    sha256: 'ab'.repeat(32),
-    ...over,
-  };
+  return segmentWith(id, { sha256: 'ab'.repeat(32), ...over });
 }
 
 const compacted = (id: number, key: number): SegmentMetadata =>

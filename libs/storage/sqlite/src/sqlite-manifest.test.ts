@@ -1,8 +1,8 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { Compression, EMPTY_MANIFEST, type ManifestEdit, type SegmentMetadata } from '@kvstore/lsm';
+import { EMPTY_MANIFEST, type ManifestEdit, type SegmentMetadata } from '@kvstore/lsm';
 import { LOG_START } from '@kvstore/std';
-import { positionAt } from '@kvstore/testing';
+import { positionAt, segmentWith } from '@kvstore/testing';
 import { DataSource } from 'typeorm';
 import { openConnection } from './driver.ts';
 import { cleanUp, temporaryRoot } from './engine.test-support.ts';
@@ -11,26 +11,13 @@ import { SqliteManifest } from './sqlite-manifest.ts';
 afterAll(cleanUp);
 
 function segment(id: number): SegmentMetadata {
-  return {
-    id,
-    file: `${id}.segment`,
-    label: 'label',
-    level: 0,
-    formatVersion: 1,
-    compression: Compression.none,
+  return segmentWith(id, {
     position: positionAt(id * 10, 3),
-    entries: 7,
-    tombstones: 2,
-    blocks: 3,
     firstKey: Uint8Array.of(0, 255, id),
     lastKey: Uint8Array.of(255, id),
-    historyBytes: 0,
-    rawBytes: 0,
-    newestRevision: 0,
-    values: [],
     bytes: 2 ** 40,
     sha256: 'ab'.repeat(32),
-  };
+  });
 }
 
 const flushed = (id: number, index: number): ManifestEdit => ({

@@ -1,24 +1,7 @@
+import { HandClock } from '@kvstore/testing';
 import * as fc from 'fast-check';
-import { type Clock, logTimeMs } from '@kvstore/std';
+import { logTimeMs } from '@kvstore/std';
 import { ClusterClock } from './cluster-clock.ts';
-
-class HandClock implements Clock {
-  monotonic = 0;
-  wall = 1_000_000;
-
-  monotonicMs(): number {
-    return this.monotonic;
-  }
-
-  wallMs(): number {
-    return this.wall;
-  }
-
-  pass(ms: number, wallMs = ms): void {
-    this.monotonic += ms;
-    this.wall += wallMs;
-  }
-}
 
 describe('log time', () => {
   test('follows the wall clock while both run alike', () => {

@@ -1,3 +1,4 @@
+import { segmentWith } from '@kvstore/testing';
 import * as fc from 'fast-check';
 import { chain, DecodeError, logIndex, term } from '@kvstore/std';
 import { Compression, type SegmentMetadata } from '../segment/segment-metadata.ts';
@@ -7,27 +8,16 @@ import { decodeSnapshotManifest, encodeSnapshotManifest } from './snapshot-manif
 const at = (index: number) => ({ index: logIndex(index), term: term(1), chain: chain(index * 7) });
 
 function segment(id: number, over: Partial<SegmentMetadata> = {}): SegmentMetadata {
-  return {
-    formatVersion: 1,
-    compression: Compression.none,
-    historyBytes: 0,
-    rawBytes: 0,
-    newestRevision: 0,
-    values: [],
-    id,
+  return segmentWith(id, {
     label: 'cluster/g0/node-1',
-    level: 0,
     position: at(id * 10),
     entries: 3,
     tombstones: 1,
     blocks: 1,
     firstKey: Uint8Array.from([1]),
     lastKey: Uint8Array.from([2, 3]),
-    file: `${id}.segment`,
-    bytes: 4096,
-    sha256: id.toString(16).padStart(64, '0'),
     ...over,
-  };
+  });
 }
 
 const state: ManifestState = {

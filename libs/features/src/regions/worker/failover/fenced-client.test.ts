@@ -3,13 +3,7 @@ import { type KvCluster, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure } from '@kvstore/contract';
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { encodeUtf8 } from '@kvstore/std';
-import {
-  eventually,
-  LocalCluster,
-  MemoryHardState,
-  MemoryLogStore,
-  MemoryReplicaStore,
-} from '@kvstore/testing';
+import { eventually, LocalCluster } from '@kvstore/testing';
 import { FencedClient } from './fenced-client.ts';
 
 const NOT_PRIMARY = failure('NOT_PRIMARY', 'no promise');
@@ -27,14 +21,7 @@ let cluster: LocalCluster;
 let client: KvCluster;
 
 beforeAll(async () => {
-  cluster = new LocalCluster({
-    members: 1,
-    openStores: () => ({
-      log: new MemoryLogStore(),
-      hardStates: new MemoryHardState(),
-      store: new MemoryReplicaStore(),
-    }),
-  });
+  cluster = new LocalCluster({ members: 1 });
   await cluster.startAll();
   client = cluster.client();
   await eventually('the level has risen', () => client.featureLevel === FEATURE_LEVEL);
