@@ -1,9 +1,9 @@
+import { buffer } from 'node:stream/consumers';
 import type { ConsensusPulls } from '@kvstore/replica';
 import { chain, logIndex, SeededRandom, term, type Timers } from '@kvstore/std';
 import { amount, rethrow } from '@kvstore/testing';
 import { BackupError } from '../backup-error.ts';
 import { BackupKey } from '../objects/backup-key.ts';
-import { joined } from '../objects/parts.test-support.ts';
 import { type BackupRecord, fileHashesOf } from '../repository/backup-record.ts';
 import { decodeEntries, encodeEntries } from '../repository/log-entries.ts';
 import { CLUSTER, recordOf, sha256Of, store } from '../repository/records.test-support.ts';
@@ -114,7 +114,7 @@ class Site {
   async restorable(): Promise<{ ids: string[]; end: number }> {
     const { backups, files, log } = this.copy;
     const records = (await backups.list()).backups;
-    for (const sha256 of records.flatMap(fileHashesOf)) await joined(files.get(sha256));
+    for (const sha256 of records.flatMap(fileHashesOf)) await buffer(files.get(sha256));
     let end: number = records.at(-1)?.position.index ?? this.end;
     for await (const step of log.coveringPieces(logIndex(end + 1))) {
       for await (const { index } of decodeEntries(log.read(step, true), '')) end = index;

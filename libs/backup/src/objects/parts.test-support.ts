@@ -6,8 +6,3 @@ export async function* partsOf(
 ): AsyncGenerator<Uint8Array, void, undefined> {
   for (let at = 0; at < bytes.length; at += partBytes) yield bytes.subarray(at, at + partBytes);
 }
-
-export async function joined(parts: AsyncIterable<Uint8Array>): Promise<Buffer> {
-  const all = await Array.fromAsync(parts);
-  return Buffer.concat(all);
-}

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { buffer } from 'node:stream/consumers';
 import * as fc from 'fast-check';
 import { BackupError } from '../backup-error.ts';
 import { BackupKey } from './backup-key.ts';
@@ -6,7 +7,7 @@ import { compressFrame, FRAME_BYTES } from './frame-compression.ts';
 import { ChecksumGuard } from './frame-guard.ts';
 import { encodeObjectHeader, ObjectCompression, saltFor } from './object-header.ts';
 import { readKeyId, openSealedObject } from './open.ts';
-import { joined, partsOf } from './parts.test-support.ts';
+import { partsOf } from './parts.test-support.ts';
 import { sealObject, type SealOptions } from './seal.ts';
 
 const path = 'cluster/log/0000000000000001-0000000000000009';
@@ -15,11 +16,11 @@ const otherKey = new BackupKey(new Uint8Array(32).fill(2));
 const text = Buffer.from('what was written');
 
 const sealed = (content: Uint8Array, over: Partial<SealOptions> = {}) =>
-  joined(sealObject(partsOf(content), { path, key, ...over }));
+  buffer(sealObject(partsOf(content), { path, key, ...over }));
 const plain = { key: undefined };
 const withAndWithoutKey = [{ key }, plain];
 const opened = (bytes: Uint8Array, keys: readonly BackupKey[] = [key], partBytes?: number) =>
-  joined(openSealedObject(partsOf(bytes, partBytes), { path, keys }));
+  buffer(openSealedObject(partsOf(bytes, partBytes), { path, keys }));
 
 /** Incompressible data. */
 const noise = (length: number): Buffer => randomBytes(length);
@@ -31,7 +32,7 @@ test.each([0, 1, FRAME_BYTES - 1, FRAME_BYTES, FRAME_BYTES + 1, 2 * FRAME_BYTES 
     for (const over of withAndWithoutKey) {
       for (const compression of [ObjectCompression.none, ObjectCompression.zstd]) {
         const parts = sealObject(partsOf(content, 300_007), { path, ...over, compression });
-        const bytes = await joined(parts);
+        const bytes = await buffer(parts);
         expect((await opened(bytes, [key], 70_001)).equals(content)).toBe(true);
       }
     }
@@ -45,8 +46,8 @@ test('parts of any size, and empty ones, make no difference', async () => {
       async function* parts() {
         for (const length of lengths) yield new Uint8Array(length).fill(length);
       }
-      const bytes = await joined(sealObject(parts(), { path, key }));
-      expect(await opened(bytes, [key], partBytes)).toEqual(await joined(parts()));
+      const bytes = await buffer(sealObject(parts(), { path, key }));
+      expect(await opened(bytes, [key], partBytes)).toEqual(await buffer(parts()));
     }),
     { numRuns: 50 },
   );
@@ -108,7 +109,7 @@ describe('refused, each with its own message', () => {
 
   test('an unencrypted object where an encrypted one is expected', async () => {
     const parts = partsOf(await sealed(text, plain));
-    const reading = joined(openSealedObject(parts, { path, keys: [key], mustBeEncrypted: true }));
+    const reading = buffer(openSealedObject(parts, { path, keys: [key], mustBeEncrypted: true }));
     await expect(reading).rejects.toMatchObject({ code: 'WRONG_KEY' });
   });
 

@@ -1,9 +1,10 @@
+import { buffer } from 'node:stream/consumers';
 import * as fc from 'fast-check';
 import { logIndex } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import { MemoryTarget } from '../target/memory-target.test-support.ts';
 import { BackupKey } from '../objects/backup-key.ts';
-import { joined, partsOf } from '../objects/parts.test-support.ts';
+import { partsOf } from '../objects/parts.test-support.ts';
 import { sealObject } from '../objects/seal.ts';
 import { type CoveringPiece, pieceName } from './log-archive.ts';
 import { CLUSTER, recordOf, sha256Of, store } from './records.test-support.ts';
@@ -32,9 +33,9 @@ describe('files', () => {
     const later = ['manifest 2', 'two', 'three'];
     const second = recordOf('2026-12-23T02:00:00Z', 20, later);
     expect(await store(repository, second, later)).toEqual(['manifest 2', 'three']);
-    const content = await joined(repository.files.get(sha256Of('two')));
+    const content = await buffer(repository.files.get(sha256Of('two')));
     expect(content.toString()).toBe('two');
-    const rest = await joined(repository.files.getSegment(sha256Of('manifest 2'), 4));
+    const rest = await buffer(repository.files.getSegment(sha256Of('manifest 2'), 4));
     expect(rest.toString()).toBe('fest 2');
   });
 
@@ -50,13 +51,13 @@ describe('files', () => {
     await plain.files.put(sha256Of('two'), partsOf(Buffer.from('two')));
     const other = `${CLUSTER}/files/${sha256Of('two')}`;
     target.objects.set(`${CLUSTER}/files/${sha256}`, target.objects.get(other) as Uint8Array);
-    await expect(joined(plain.files.get(sha256))).rejects.toThrow(
+    await expect(buffer(plain.files.get(sha256))).rejects.toThrow(
       refused('DAMAGED', 'holds another object'),
     );
     const path = `${CLUSTER}/files/${sha256}`;
     const forged = sealObject(partsOf(Buffer.from('two')), { path, key: undefined });
-    target.objects.set(path, await joined(forged));
-    await expect(joined(plain.files.get(sha256))).rejects.toThrow(
+    target.objects.set(path, await buffer(forged));
+    await expect(buffer(plain.files.get(sha256))).rejects.toThrow(
       refused('DAMAGED', 'does not match the SHA-256 in its name'),
     );
   });
@@ -66,8 +67,8 @@ describe('files', () => {
     const changed = new Repository(target, CLUSTER, [newKey, key]);
     expect(await store(changed, recordOf('2026-12-23T02:00:00Z', 20))).toEqual(['manifest']);
     const withNewKey = new Repository(target, CLUSTER, [newKey]);
-    expect((await joined(withNewKey.files.get(sha256Of('manifest')))).toString()).toBe('manifest');
-    await expect(joined(repository.files.get(sha256Of('manifest')))).rejects.toThrow(
+    expect((await buffer(withNewKey.files.get(sha256Of('manifest')))).toString()).toBe('manifest');
+    await expect(buffer(repository.files.get(sha256Of('manifest')))).rejects.toThrow(
       refused('WRONG_KEY', newKey.id),
     );
   });
@@ -186,7 +187,7 @@ describe('the log', () => {
     expect(await read(12, 99)).toHaveLength(1);
     expect(await read(1001)).toEqual([]);
     const piece = { first: logIndex(10), last: logIndex(99) };
-    expect((await joined(repository.log.read(piece, true))).toString()).toBe('10 to 99');
+    expect((await buffer(repository.log.read(piece, true))).toString()).toBe('10 to 99');
   });
 
   test('a gap is noticed, in the middle and at either end', async () => {

@@ -11,18 +11,14 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { mountTmpfs } from '../../../../test/support/host/tmpfs.ts';
 import type { BackupTarget } from './backup-target.ts';
 import { anHourLater } from './hour-later.test-support.ts';
 import { killedWhileItPuts } from './killed-upload.test-support.ts';
 import { openTarget } from './open-target.ts';
-import {
-  contentOf,
-  listed,
-  partsOf,
-  targetConformance,
-} from './target-conformance.test-support.ts';
+import { listed, partsOf, targetConformance } from './target-conformance.test-support.ts';
 
 const shared = temporaryDirectory();
 afterAll(() => shared.remove());
@@ -39,7 +35,7 @@ describe('a folder', () => {
 
   const everyUse: readonly (() => Promise<unknown>)[] = [
     () => target.put('c/a', partsOf('a')),
-    () => contentOf(target.get('c/a')),
+    () => buffer(target.get('c/a')),
     () => listed(target, 'c/'),
     () => target.remove('c/a'),
   ];
@@ -104,9 +100,9 @@ describe('a folder', () => {
       );
     });
     expect(await listed(target, '')).toEqual([]);
-    await expect(contentOf(target.get('killed/a'))).rejects.toMatchObject({ code: 'NOT_FOUND' });
+    await expect(buffer(target.get('killed/a'))).rejects.toMatchObject({ code: 'NOT_FOUND' });
     await target.put('killed/a', partsOf('a'));
-    expect((await contentOf(target.get('killed/a'))).toString()).toBe('a');
+    expect((await buffer(target.get('killed/a'))).toString()).toBe('a');
   });
 
   test('an earlier history gets a .gitignore too, which is no object and leaves it empty', async () => {
@@ -152,7 +148,7 @@ describe('a folder', () => {
     expect(readdirSync(outside.path)).toEqual(['a']);
     mkdirSync(join(folder.path, 'd'));
     symlinkSync(join(outside.path, 'a'), join(folder.path, 'd', 'a'));
-    await expect(contentOf(target.get('d/a'))).rejects.toMatchObject({ code: 'TARGET_INVALID' });
+    await expect(buffer(target.get('d/a'))).rejects.toMatchObject({ code: 'TARGET_INVALID' });
     expect(await listed(target, '')).toEqual([]);
     outside.remove();
   });
@@ -170,7 +166,7 @@ describe('a folder', () => {
     using _writable = mountTmpfs(folder.path, 'size=1m');
     await target.put('c/a', partsOf('a'));
     expect(spawnSync('mount', ['-o', 'remount,ro', folder.path]).status).toBe(0);
-    expect((await contentOf(target.get('c/a'))).toString()).toBe('a');
+    expect((await buffer(target.get('c/a'))).toString()).toBe('a');
     expect(await listed(target, '')).toEqual([{ path: 'c/a', bytes: 1 }]);
     for (const use of [() => target.put('c/b', partsOf('b')), () => target.remove('c/a')]) {
       await expect(use()).rejects.toMatchObject({ code: 'TARGET_DENIED', retryable: false });

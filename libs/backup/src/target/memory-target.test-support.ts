@@ -1,6 +1,6 @@
 /** A target in memory. */
+import { buffer } from 'node:stream/consumers';
 import { BackupError } from '../backup-error.ts';
-import { joined } from '../objects/parts.test-support.ts';
 import type { BackupTarget, StoredObject } from './backup-target.ts';
 
 export class MemoryTarget implements BackupTarget {
@@ -10,7 +10,7 @@ export class MemoryTarget implements BackupTarget {
   onChange: (change: 'put' | 'remove', path: string) => void = () => {};
 
   async put(path: string, parts: AsyncIterable<Uint8Array>): Promise<void> {
-    const bytes = await joined(parts);
+    const bytes = await buffer(parts);
     this.onChange('put', path);
     this.objects.set(path, bytes);
   }

@@ -1,6 +1,7 @@
 /** Tests how S3Target handles responses from servers that are full, broken or not S3 at all. */
 import { createHash } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { buffer } from 'node:stream/consumers';
 import { listenLocally } from '@kvstore/testing';
 import type { BackupTarget } from './backup-target.ts';
 import { anHourLater } from './hour-later.test-support.ts';
@@ -8,7 +9,7 @@ import { openTarget } from './open-target.ts';
 import { S3_LIMITS, type S3Settings } from './s3-client.ts';
 import { s3Error } from './s3-errors.ts';
 import { openS3Target } from './s3-target.ts';
-import { contentOf, listed, partsOf } from './target-conformance.test-support.ts';
+import { listed, partsOf } from './target-conformance.test-support.ts';
 
 const credentials = { accessKeyId: 'key', secretAccessKey: 'secret' };
 
@@ -272,12 +273,12 @@ test('a download fails if its connection keeps breaking, or if it restarts from 
       .writeHead(200, { 'content-length': 10, etag: '"a"' })
       .write('abc', () => response.destroy());
   };
-  await expect(contentOf(target.get('c/a'))).rejects.toMatchObject({
+  await expect(buffer(target.get('c/a'))).rejects.toMatchObject({
     message: expect.stringContaining('did not return the requested byte range'),
   });
   answer = (_request, response) => {
     response.writeHead(200, { 'content-length': 10, etag: '"a"' }).flushHeaders();
     setImmediate(() => response.destroy());
   };
-  await expect(contentOf(target.get('c/a'))).rejects.toMatchObject({ code: 'TARGET_UNREACHABLE' });
+  await expect(buffer(target.get('c/a'))).rejects.toMatchObject({ code: 'TARGET_UNREACHABLE' });
 });

@@ -1,5 +1,6 @@
 /** S3Target against OpenStack Swift (`KV_PEERS`), a real server that checks signatures. */
 import { randomBytes } from 'node:crypto';
+import { buffer } from 'node:stream/consumers';
 import { CreateBucketCommand, ListMultipartUploadsCommand, S3Client } from '@aws-sdk/client-s3';
 import { TcpProxy } from '@kvstore/testing';
 import {
@@ -13,12 +14,7 @@ import type { BackupTarget } from './backup-target.ts';
 import { killedWhileItPuts } from './killed-upload.test-support.ts';
 import { S3_LIMITS, type S3Limits, type S3Settings } from './s3-client.ts';
 import { openS3Target } from './s3-target.ts';
-import {
-  contentOf,
-  listed,
-  partsOf,
-  targetConformance,
-} from './target-conformance.test-support.ts';
+import { listed, partsOf, targetConformance } from './target-conformance.test-support.ts';
 
 const MIB = 1024 * 1024;
 const BUCKET = 'backups';
@@ -85,12 +81,12 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
     await killedWhileItPuts(settings, async () => (await uploadsOf('killed/')) > 0);
     const target = await openS3Target(settings);
     expect(await listed(target, 'killed/')).toEqual([]);
-    await expect(contentOf(target.get('killed/a'))).rejects.toMatchObject({ code: 'NOT_FOUND' });
+    await expect(buffer(target.get('killed/a'))).rejects.toMatchObject({ code: 'NOT_FOUND' });
     // The upload is kept for a day, because another process could still be writing it.
     await target.put('killed/b', partsOf('b'));
     expect(await uploadsOf('killed/')).toBe(1);
     await target.put('killed/a', partsOf('a'));
-    expect((await contentOf(target.get('killed/a'))).toString()).toBe('a');
+    expect((await buffer(target.get('killed/a'))).toString()).toBe('a');
   });
 
   test('a download resumes where its connection broke or stalled', async () => {
@@ -134,7 +130,7 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
     const { proxy, target } = await throughProxy(S3_LIMITS);
     proxy.delay(100);
     await target.put('slow/a', partsOf(randomBytes(9 * MIB)));
-    expect((await contentOf(target.get('slow/a'))).length).toBe(9 * MIB);
+    expect((await buffer(target.get('slow/a'))).length).toBe(9 * MIB);
     await target.close();
   });
 
@@ -143,7 +139,7 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
     proxy.blackHole();
     const silent = { code: 'TARGET_UNREACHABLE', retryable: true };
     await expect(target.put('silent/b', partsOf('b'))).rejects.toMatchObject(silent);
-    await expect(contentOf(target.get('silent/a'))).rejects.toMatchObject(silent);
+    await expect(buffer(target.get('silent/a'))).rejects.toMatchObject(silent);
     await expect(listed(target, '')).rejects.toMatchObject(silent);
     await target.close();
   });
@@ -167,7 +163,7 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
       const target = await openS3Target({ ...settings, ...setting });
       for (const use of [
         () => target.put('c/a', partsOf('a')),
-        () => contentOf(target.get('c/a')),
+        () => buffer(target.get('c/a')),
         () => listed(target, ''),
         () => target.remove('c/a'),
       ]) {

@@ -1,5 +1,6 @@
 /** Tests for every `BackupTarget`. */
 import { randomBytes } from 'node:crypto';
+import { buffer } from 'node:stream/consumers';
 import type { BackupTarget, StoredObject } from './backup-target.ts';
 
 const MIB = 1024 * 1024;
@@ -8,11 +9,6 @@ export async function* partsOf(
   ...parts: readonly (Uint8Array | string)[]
 ): AsyncGenerator<Uint8Array> {
   for (const part of parts) yield typeof part === 'string' ? Buffer.from(part) : part;
-}
-
-export async function contentOf(stream: AsyncIterable<Uint8Array>): Promise<Buffer> {
-  const parts = await Array.fromAsync(stream);
-  return Buffer.concat(parts);
 }
 
 export async function listed(
@@ -51,25 +47,25 @@ export function targetConformance(name: string, open: () => Promise<BackupTarget
     test('what was put is read back, as a whole and from any offset, also by another process', async () => {
       const path = `${folder}/files/a`;
       await target.put(path, partsOf('hello ', '', 'world'));
-      expect((await contentOf(target.get(path))).toString()).toBe('hello world');
-      expect((await contentOf(target.get(path, 6))).toString()).toBe('world');
-      expect((await contentOf(target.get(path, 11))).length).toBe(0);
-      expect((await contentOf(target.get(path, 12))).length).toBe(0);
+      expect((await buffer(target.get(path))).toString()).toBe('hello world');
+      expect((await buffer(target.get(path, 6))).toString()).toBe('world');
+      expect((await buffer(target.get(path, 11))).length).toBe(0);
+      expect((await buffer(target.get(path, 12))).length).toBe(0);
       const other = await open();
-      expect((await contentOf(other.get(path))).toString()).toBe('hello world');
+      expect((await buffer(other.get(path))).toString()).toBe('hello world');
       await other.close();
     });
 
     test('an object can be empty', async () => {
       await target.put(`${folder}/nothing`, partsOf());
-      expect(await contentOf(target.get(`${folder}/nothing`))).toEqual(Buffer.alloc(0));
+      expect(await buffer(target.get(`${folder}/nothing`))).toEqual(Buffer.alloc(0));
       expect(await listed(target, folder)).toEqual([{ path: `${folder}/nothing`, bytes: 0 }]);
     });
 
     test('another put replaces the object', async () => {
       await target.put(`${folder}/a`, partsOf('a long first one'));
       await target.put(`${folder}/a`, partsOf('second'));
-      expect((await contentOf(target.get(`${folder}/a`))).toString()).toBe('second');
+      expect((await buffer(target.get(`${folder}/a`))).toString()).toBe('second');
     });
 
     test('a large object written in odd-sized parts is read back unchanged', async () => {
@@ -77,9 +73,9 @@ export function targetConformance(name: string, open: () => Promise<BackupTarget
       const parts = sizes.map((size) => randomBytes(size));
       const whole = Buffer.concat(parts);
       await target.put(`${folder}/large`, partsOf(...parts), whole.length);
-      expect((await contentOf(target.get(`${folder}/large`))).equals(whole)).toBe(true);
+      expect((await buffer(target.get(`${folder}/large`))).equals(whole)).toBe(true);
       const offset = 9 * MIB + 1;
-      const rest = await contentOf(target.get(`${folder}/large`, offset));
+      const rest = await buffer(target.get(`${folder}/large`, offset));
       expect(rest.equals(whole.subarray(offset))).toBe(true);
       expect(await listed(target, folder)).toEqual([
         { path: `${folder}/large`, bytes: whole.length },
@@ -97,7 +93,7 @@ export function targetConformance(name: string, open: () => Promise<BackupTarget
         await expect(target.put(`${folder}/old`, failing(parts))).rejects.toBe(failure);
         await expect(target.put(`${folder}/new`, failing(parts))).rejects.toBe(failure);
       }
-      expect((await contentOf(target.get(`${folder}/old`))).toString()).toBe('old');
+      expect((await buffer(target.get(`${folder}/old`))).toString()).toBe('old');
       expect(await paths(folder)).toEqual([`${folder}/old`]);
     });
 
@@ -123,7 +119,7 @@ export function targetConformance(name: string, open: () => Promise<BackupTarget
       await target.remove(`${folder}/nowhere/a`);
       expect(await paths(folder)).toEqual([`${folder}/files/b`]);
       for (const path of [`${folder}/files/a`, `${folder}/nowhere/a`]) {
-        await expect(contentOf(target.get(path))).rejects.toMatchObject({ code: 'NOT_FOUND' });
+        await expect(buffer(target.get(path))).rejects.toMatchObject({ code: 'NOT_FOUND' });
       }
     });
 
@@ -143,7 +139,7 @@ export function targetConformance(name: string, open: () => Promise<BackupTarget
           (index % 2 ? target : other).put(`${folder}/new/a`, partsOf(content)),
         ),
       );
-      expect(contents).toContain((await contentOf(target.get(`${folder}/new/a`))).toString());
+      expect(contents).toContain((await buffer(target.get(`${folder}/new/a`))).toString());
       await other.close();
     });
 
@@ -166,7 +162,7 @@ export function targetConformance(name: string, open: () => Promise<BackupTarget
           message: `${JSON.stringify(path)} is not a valid object path`,
         };
         await expect(target.put(path, partsOf('a'))).rejects.toMatchObject(refused);
-        await expect(contentOf(target.get(path))).rejects.toMatchObject(refused);
+        await expect(buffer(target.get(path))).rejects.toMatchObject(refused);
         await expect(target.remove(path)).rejects.toMatchObject(refused);
         if (path !== '' && path !== 'a/') {
           await expect(listed(target, path)).rejects.toMatchObject(refused);

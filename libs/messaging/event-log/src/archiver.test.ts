@@ -233,9 +233,7 @@ describe('with JetStream', () => {
     const running = await harness.archive(log.elect());
     await harness.level(running, log);
     await harness.manager.streams.delete(harness.streamName(1));
-    await eventually('a second epoch', () => log.epoch === 2);
-    await harness.level(running, log);
-    await harness.expectWhole(2, log);
+    await harness.expectRewritten(running, log);
     expect(losses(running)).toEqual(['missing']);
   });
 
@@ -263,9 +261,7 @@ describe('with JetStream', () => {
     await harness.level(running, log);
     await makeAgain(1);
     log.append(10);
-    await eventually('a second epoch', () => log.epoch === 2);
-    await harness.level(running, log);
-    await harness.expectWhole(2, log);
+    await harness.expectRewritten(running, log);
     // The archiver may have looked before the stream was created again.
     expect([['recreated'], ['missing']]).toContainEqual(losses(running));
     expect(await lastSequence(1)).toBe(0);
@@ -283,9 +279,7 @@ describe('with JetStream', () => {
     expect(await lastSequence(1)).toBe(2);
     await running.kill();
     const next = await harness.archive(log.elect());
-    await eventually('a second epoch', () => log.epoch === 2);
-    await harness.level(next, log);
-    await harness.expectWhole(2, log);
+    await harness.expectRewritten(next, log);
     expect(losses(next)).toEqual(['recreated']);
   });
 
@@ -296,9 +290,7 @@ describe('with JetStream', () => {
     await running.kill();
     await makeAgain(1);
     const next = await harness.archive(log.elect());
-    await eventually('a second epoch', () => log.epoch === 2);
-    await harness.level(next, log);
-    await harness.expectWhole(2, log);
+    await harness.expectRewritten(next, log);
     expect(losses(next)).toEqual(['emptied']);
   });
 
@@ -316,9 +308,7 @@ describe('with JetStream', () => {
     await makeAgain(1, await harness.messages(1));
     await streams.purge(harness.streamName(1));
     const next = await harness.archive(log.elect());
-    await eventually('a second epoch', () => log.epoch === 2);
-    await harness.level(next, log);
-    await harness.expectWhole(2, log);
+    await harness.expectRewritten(next, log);
     expect(losses(next)).toEqual(['emptied']);
   });
 
@@ -338,9 +328,7 @@ describe('with JetStream', () => {
     const sequence = sequenceOf(await lastSequence(1));
     await harness.manager.streams.deleteMessage(harness.streamName(1), sequence);
     const next = await harness.archive(log.elect());
-    await eventually('a second epoch', () => log.epoch === 2);
-    await harness.level(next, log);
-    await harness.expectWhole(2, log);
+    await harness.expectRewritten(next, log);
     expect(losses(next)).toEqual(['holes']);
   });
 
@@ -350,9 +338,7 @@ describe('with JetStream', () => {
     await harness.level(running, log);
     await harness.admin.request(harness.subject(1), 'not a frame', { timeout: 60_000 });
     log.append(10);
-    await eventually('a second epoch', () => log.epoch === 2);
-    await harness.level(running, log);
-    await harness.expectWhole(2, log);
+    await harness.expectRewritten(running, log);
     expect(losses(running)).toEqual(['foreign-message']);
   });
 
@@ -398,9 +384,7 @@ describe('with JetStream', () => {
     const leader = log.elect();
     log.append(50);
     const running = await harness.archive(leader);
-    await eventually('a second epoch', () => log.epoch === 2);
-    await harness.level(running, log);
-    await harness.expectWhole(2, log);
+    await harness.expectRewritten(running, log);
     expect(losses(running)).toEqual(['other-chain']);
     expect(await harness.messages(1)).toEqual(held);
   });
@@ -425,9 +409,7 @@ describe('with JetStream', () => {
     await harness.level(running, log);
     await harness.manager.streams.update(harness.streamName(1), { subjects: ['elsewhere'] });
     log.append(10);
-    await eventually('a second epoch', () => log.epoch === 2);
-    await harness.level(running, log);
-    await harness.expectWhole(2, log);
+    await harness.expectRewritten(running, log);
     expect(losses(running)).toEqual(['diverted']);
   });
 
@@ -438,9 +420,7 @@ describe('with JetStream', () => {
       subjects: ['somebody.elses'],
     });
     const running = await harness.archive(log.elect());
-    await eventually('a second epoch', () => log.epoch === 2);
-    await harness.level(running, log);
-    await harness.expectWhole(2, log);
+    await harness.expectRewritten(running, log);
     expect(losses(running)).toEqual(['diverted']);
   });
 

@@ -341,6 +341,13 @@ export class Harness {
     });
   }
 
+  /** Waits for a second epoch, whose stream must have the whole log. */
+  async expectRewritten(running: RunningArchiver, log: TestLog): Promise<void> {
+    await eventually('a second epoch', () => log.epoch === 2);
+    await this.level(running, log);
+    await this.expectWhole(2, log);
+  }
+
   async end(): Promise<void> {
     await Promise.all([...this.#running].map((each) => each.kill()));
     await Promise.all(this.#connections.map((each) => each.close()));

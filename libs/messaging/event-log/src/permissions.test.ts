@@ -48,9 +48,7 @@ test('the rights of a consensus suffice to archive, those of a storage to read',
   log.append(50);
   await harness.level(running, log);
   await harness.manager.streams.delete(harness.streamName(1));
-  await eventually('a second epoch', () => log.epoch === 2);
-  await harness.level(running, log);
-  await harness.expectWhole(2, log);
+  await harness.expectRewritten(running, log);
   const { archive } = await harness.reader('storage');
   expect(await archive.read(2, logIndex(10), 1)).toHaveLength(1);
 });

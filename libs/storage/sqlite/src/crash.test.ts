@@ -11,6 +11,7 @@ import {
   temporaryRoot,
   writeEntry,
 } from './engine.test-support.ts';
+import { until } from './leveled-store.test-support.ts';
 
 /** Number of crashes that are tested at the same time. */
 const PARALLEL = 4;
@@ -34,10 +35,6 @@ async function work(root: string, power: PowerCutDisk): Promise<number> {
   const durable = engine.durable.index;
   await engine.close().catch(() => undefined);
   return durable;
-}
-
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 1));
 }
 
 async function cutAt(operations: number, seed: number): Promise<void> {

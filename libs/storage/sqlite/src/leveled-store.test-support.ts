@@ -315,13 +315,17 @@ export async function settled(store: LsmStore): Promise<void> {
 }
 
 /** Sends a snapshot of one store to another, in pieces, and installs it. */
-export async function copySnapshot(from: LsmStore, to: LsmStore): Promise<void> {
+export async function copySnapshot(
+  from: LsmStore,
+  to: LsmStore,
+  pieceBytes = 65_536,
+): Promise<void> {
   const held = from.snapshot();
   try {
     const incoming = await to.receive(held.manifest);
     for (const [file, { bytes: size, received }] of incoming.files.entries()) {
-      for (let at = received; at < size; at += 65_536) {
-        await incoming.write(file, at, await held.read(file, at, 65_536));
+      for (let at = received; at < size; at += pieceBytes) {
+        await incoming.write(file, at, await held.read(file, at, pieceBytes));
       }
       if (!(await incoming.finish(file))) throw new Error('a file of the snapshot is not sound');
     }

@@ -20,6 +20,7 @@ import {
   temporaryRoot,
   writeEntry,
 } from './engine.test-support.ts';
+import { copySnapshot } from './leveled-store.test-support.ts';
 import { manifestChecksum } from './manifest-rows.ts';
 import { SegmentThread } from './segment-thread.ts';
 import { SqliteManifest } from './sqlite-manifest.ts';
@@ -45,18 +46,7 @@ async function writeTo(store: LsmStore, index: number): Promise<void> {
   await store.flush();
 }
 
-async function installInto(target: LsmStore, from = source): Promise<void> {
-  const held = from.snapshot();
-  const incoming = await target.receive(held.manifest);
-  for (const [file, { bytes, received }] of incoming.files.entries()) {
-    for (let at = received; at < bytes; at += 4_096) {
-      await incoming.write(file, at, await held.read(file, at, 4_096));
-    }
-    if (!(await incoming.finish(file))) throw new Error('not sound');
-  }
-  await incoming.install();
-  held.release();
-}
+const installInto = (target: LsmStore, from = source) => copySnapshot(from, target, 4_096);
 
 /** Hashes no file while its gate is closed, and reports when it has hashed the first one. */
 class WatchedThread extends SegmentThread {

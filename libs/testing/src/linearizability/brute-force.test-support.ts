@@ -5,14 +5,8 @@
  * It checks one key alone. So it does not notice that two reads between the same writes are in the
  * wrong order by their revisions, unless `revisionsInOrder` is set.
  */
+import type { Entry } from './entry-model.ts';
 import type { Operation, WriteCondition } from './history.ts';
-
-interface Entry {
-  readonly value: string;
-  readonly version: number;
-  readonly modRevision: number;
-  readonly createRevision: number;
-}
 
 /** A state of the store: the entry of the key, and a lower bound for the store's revision. */
 interface Moment {

@@ -140,7 +140,7 @@ function sorted(entries: Listed['entries']): Listed['entries'] {
   return entries.toSorted((a, b) => (a.key < b.key ? -1 : 1));
 }
 
-function isMet(condition: WriteCondition | undefined, stored: Stored | undefined): boolean {
+export function isMet(condition: WriteCondition | undefined, stored: Stored | undefined): boolean {
   if (condition === undefined) return true;
   if (condition.kind === 'absent') return stored === undefined;
   return stored?.modRevision === condition.modRevision;

@@ -11,6 +11,7 @@ import type {
   PutOperation,
   WriteCondition,
 } from './history.ts';
+import { isMet, type Stored } from './plain-store.test-support.ts';
 
 export interface Simulation {
   readonly seed: number;
@@ -142,13 +143,6 @@ class SimulatedClients {
   }
 }
 
-interface Stored {
-  readonly value: string;
-  readonly version: number;
-  readonly modRevision: number;
-  readonly createRevision: number;
-}
-
 class SimulatedStore {
   readonly #entries = new Map<string, Stored>();
   #revision = 0;
@@ -161,7 +155,7 @@ class SimulatedStore {
 
   put(key: string, value: string, condition: WriteCondition | undefined): PutOperation['result'] {
     const before = this.#entries.get(key);
-    if (!holds(condition, before)) return this.#conditionFailed(before);
+    if (!isMet(condition, before)) return this.#conditionFailed(before);
     const revision = ++this.#revision;
     const version = (before?.version ?? 0) + 1;
     const createRevision = before?.createRevision ?? revision;
@@ -171,7 +165,7 @@ class SimulatedStore {
 
   delete(key: string, condition: WriteCondition | undefined): DeleteOperation['result'] {
     const before = this.#entries.get(key);
-    if (!holds(condition, before)) return this.#conditionFailed(before);
+    if (!isMet(condition, before)) return this.#conditionFailed(before);
     const existed = this.#entries.delete(key);
     if (existed) this.#revision += 1;
     return { kind: 'deleted', revision: this.#revision, existed };
@@ -183,10 +177,4 @@ class SimulatedStore {
     const { version, modRevision } = before ?? { version: 0, modRevision: 0 };
     return { kind: 'condition-failed', version, modRevision, revision: this.#revision };
   }
-}
-
-function holds(condition: WriteCondition | undefined, stored: Stored | undefined): boolean {
-  if (condition === undefined) return true;
-  if (condition.kind === 'absent') return stored === undefined;
-  return stored?.modRevision === condition.modRevision;
 }
