@@ -22,7 +22,7 @@ beforeEach(() => gateway.client.clear());
 
 class CommandDriver implements Driver {
   async ask({ method }: OperationCases, request: Fields): Promise<Result> {
-    const address = gateway.address;
+    const { address } = gateway;
     // The request goes through stdin, because it can be too large for a command line, or contain
     // bytes that one cannot.
     const words = ['call', method, '-', '--endpoints', address, '-o', 'json'];

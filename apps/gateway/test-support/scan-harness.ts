@@ -32,7 +32,7 @@ export function scanHarness(): ScanHarness {
     clock = jest.spyOn(performance, 'now').mockImplementation(() => now() + aheadMs);
     harness.onQuery = () => 0;
     await gateway.start();
-    const address = gateway.address;
+    const { address } = gateway;
     harness.kv = new KvClient(address, { timeout: '60s', retry: false });
   });
   beforeEach(() => {

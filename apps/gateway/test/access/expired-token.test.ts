@@ -13,7 +13,7 @@ test('a watch ends when its token expires, and cannot be opened with an expired 
   const validUntilMs = Date.now() + VALID_MS;
   const jwt = async () => (Date.now() < validUntilMs ? { username: 'ann', validUntilMs } : EXPIRED);
   await gateway.start({}, [], userAuthenticator(gateway, { jwt }));
-  const address = gateway.address;
+  const { address } = gateway;
   const open = new KvClient(address);
   await open.call('RoleSet', { role: 'admin', permissions: ['kvstore:*', 'cluster:*'] });
   await open.call('UserSet', { username: 'ann', roles: ['admin'], auth_method: 'jwt' });

@@ -15,7 +15,7 @@ beforeAll(async () => {
 });
 
 test('hot keys count allowed accesses, and show only keys that the caller may list', async () => {
-  const address = gateway.address;
+  const { address } = gateway;
   const [admin, shop] = roles.map(
     ({ name }) =>
       new KvClient(address, { user: { username: name, password: 'pw' }, timeout: '60s' }),

@@ -1,7 +1,7 @@
 /** Tests who may revoke, keep alive and read a lease, through a complete gateway. */
-import { codeOf } from '@kvstore/testing';
 import 'reflect-metadata';
 import type { KvClient } from '@kvstore/client';
+import { codeOf } from '@kvstore/testing';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 

@@ -1,9 +1,9 @@
 /** A client cannot reach the keys of other users by forging request values. */
-import { codeOf } from '@kvstore/testing';
 import 'reflect-metadata';
 import type { KvClient } from '@kvstore/client';
 import { encodeCursor } from '@kvstore/service';
 import { ByteWriter } from '@kvstore/std';
+import { codeOf } from '@kvstore/testing';
 import { storeRules, usersOf } from '../../test-support/access-rules.ts';
 import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';

@@ -87,7 +87,7 @@ type Ask = (role: Role, name: OperationName, row: Row) => Promise<string>;
 const protocols: Readonly<Record<string, Ask>> = {
   REST: async (role, name, { request }) => {
     const headers = { authorization: authorizationOf(role) };
-    const address = gateway.address;
+    const { address } = gateway;
     const kv = new KvClient(address, { headers, retry: false, timeout: '60s' });
     try {
       return codeIn(await kv.call(name, request));

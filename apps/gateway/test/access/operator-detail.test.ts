@@ -23,7 +23,7 @@ test.each([
   ['operator', true],
   ['shop', false],
 ])('a refusal has the details for operators only with cluster:read: %s', async (username, sees) => {
-  const address = gateway.address;
+  const { address } = gateway;
   const kv = new KvClient(address, { user: { username, password: 'pw' }, retry: false });
   const refusal = await kv.put('a', 'x').catch((error: unknown) => error);
   expect(refusal).toMatchObject({ code: 'UNAVAILABLE' });

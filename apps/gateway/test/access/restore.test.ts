@@ -1,9 +1,9 @@
 /** The backup service writes in its own name, so the gateway decides who may restore which keys. */
-import { codeOf } from '@kvstore/testing';
 import 'reflect-metadata';
 import { KvClient } from '@kvstore/client';
 import type { BackupReport } from '@kvstore/contract';
 import { encodeDocument, type User } from '@kvstore/service';
+import { codeOf } from '@kvstore/testing';
 import { gatewayForAllTests } from '../../test-support/gateway-harness.ts';
 import { userAuthenticator } from '../../test-support/user-authenticator.ts';
 
@@ -41,7 +41,7 @@ async function addUsers(): Promise<void> {
 
 function clientOf(user?: string): KvClient {
   const headers = { authorization: `Basic ${Buffer.from(`${user}:pw`).toString('base64')}` };
-  const address = gateway.address;
+  const { address } = gateway;
   return new KvClient(address, { ...(user && { headers }), retry: false, timeout: '60s' });
 }
 

@@ -259,7 +259,7 @@ test('no sample without a time replaces another, in one call or from many client
     await harness.kv.series('s').append([{ value: 1 }, { value: 2 }, { value: 3 }]);
     await harness.kv.series('s').append([{ value: 4 }]);
     expect(await valuesOf()).toEqual([1, 2, 3, 4]);
-    const address = gateway.address;
+    const { address } = gateway;
     const clients = Array.from({ length: 10 }, () => new KvClient(address, { timeout: '60s' }));
     await Promise.all(
       Array.from({ length: 100 }, (_, i) => clients[i % 10]!.series('s').append([{ value: 1 }])),

@@ -18,7 +18,7 @@ class RecordingSocket extends WebSocket {
 beforeEach(() => {
   gateway.client.clear();
   sent.length = 0;
-  const address = gateway.address;
+  const { address } = gateway;
   kv = new KvClient(address, { timeout: '60s', WebSocket: RecordingSocket });
 });
 afterEach(() => kv.close());

@@ -20,7 +20,7 @@ test('the client renews while the gateway cannot, and gives up if it cannot eith
     ownRenewals++;
     return Response.json({ lease: 1 });
   };
-  const address = gateway.address;
+  const { address } = gateway;
   await using kv = new KvClient(address, { timeout: '60s', fetch: elsewhere });
   const lease = await kv.lease('3s', { keepAlive: 'connection' });
   const lost = once(lease.signal, 'abort');

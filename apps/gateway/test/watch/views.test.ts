@@ -31,7 +31,7 @@ let graphql: Client;
 
 beforeAll(async () => {
   gateway = await new GatewayHarness().start();
-  const address = gateway.address;
+  const { address } = gateway;
   kv = new KvClient(address, { timeout: '60s' });
   graphql = resuming(createClient, { url: `ws://${address}/graphql` });
   await kv.call('IndexAdd', { name: 'rank', fields: ['number:/rank'] });

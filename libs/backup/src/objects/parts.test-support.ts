@@ -1,4 +1,4 @@
-/** Streams of parts, as tests write and read them. */
+/** Streams of parts, as tests write them. */
 
 export async function* partsOf(
   bytes: Uint8Array,
