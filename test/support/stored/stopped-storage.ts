@@ -1,4 +1,4 @@
-import { openLsmStore } from '@kvstore/sqlite';
+import type { openLsmStore } from '@kvstore/sqlite';
 import { openFileStore } from './file-store.ts';
 
 export const STORAGE_DIRECTORY = 'storage/g0';

@@ -3,6 +3,7 @@
  * are below the floor, and know no term queries. `read-index` has the tests of those.
  */
 import { MemoryBus } from '@kvstore/bus';
+import type { FrameCodec } from '@kvstore/contract';
 import {
   AnswerKind,
   decodeRead,
@@ -10,7 +11,6 @@ import {
   encodeAnnouncement,
   encodeReadIndexReply,
   encodeReadReply,
-  FrameCodec,
   FrameKind,
   LEVEL_FLOOR,
   Limits,

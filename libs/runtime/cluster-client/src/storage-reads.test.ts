@@ -1,12 +1,12 @@
 /** Tests how queries take turns at storages. The test decides when each request is answered. */
 import { setImmediate } from 'node:timers/promises';
+import type { FrameCodec } from '@kvstore/contract';
 import {
   type Bus,
   BusError,
   ConsensusOperation,
   encodeQueryReply,
   encodeReadIndexReply,
-  FrameCodec,
   FrameKind,
   LEVEL_FLOOR,
   ReadStatus,

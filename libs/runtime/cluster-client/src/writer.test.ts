@@ -1,5 +1,6 @@
 /** The writer against a leader that a test scripts, over the real bus. */
 import { MemoryBus } from '@kvstore/bus';
+import type { FrameCodec } from '@kvstore/contract';
 import {
   decodeBatch,
   decodePropose,
@@ -7,7 +8,6 @@ import {
   encodeOutcomesFrame,
   encodeProposeReply,
   FEATURE_LEVEL,
-  FrameCodec,
   FrameKind,
   Limits,
   OutcomeStatus,

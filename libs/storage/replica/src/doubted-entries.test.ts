@@ -1,12 +1,12 @@
 /** Entries that do not continue a replica's chain, and when they fence it. */
 import { MemoryBus } from '@kvstore/bus';
+import type { FrameCodec } from '@kvstore/contract';
 import {
   decodePull,
   encodeEntryBody,
   encodeLive,
   encodeAnnouncement,
   encodePullReply,
-  FrameCodec,
   FrameKind,
   FrameRefusal,
   type LogEntry,

@@ -1,5 +1,6 @@
 /** A storage and the founded cluster that its data belongs to, over the real bus. */
 import { MemoryBus } from '@kvstore/bus';
+import type { FrameCodec } from '@kvstore/contract';
 import {
   decodeBeacon,
   decodeOutcomesFrame,
@@ -7,7 +8,6 @@ import {
   encodeAnnouncement,
   encodeOutcomesQuery,
   encodeRead,
-  FrameCodec,
   FrameKind,
   FrameRefusal,
   OutcomeStatus,

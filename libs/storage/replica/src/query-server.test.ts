@@ -1,11 +1,6 @@
 /** Tests the scheduling of queries against a slow state machine. */
-import {
-  decodeQueryReply,
-  encodeQueryRequest,
-  FrameCodec,
-  FrameKind,
-  ReadStatus,
-} from '@kvstore/contract';
+import type { FrameCodec } from '@kvstore/contract';
+import { decodeQueryReply, encodeQueryRequest, FrameKind, ReadStatus } from '@kvstore/contract';
 import { type ByteWriter, logIndex, revision, term } from '@kvstore/std';
 import type { StateMachine } from '@kvstore/state-machine';
 import { framesOf, range, VirtualTime } from '@kvstore/testing';

@@ -1,4 +1,5 @@
 /** Tests how much time an event loop turn spends on reads, over a store that is as slow as a disk. */
+import type { FrameCodec } from '@kvstore/contract';
 import {
   AnswerKind,
   decodeOutcomesFrame,
@@ -8,7 +9,6 @@ import {
   EARLY_READ_REPLY,
   type EarlyReadReply,
   encodeRead,
-  FrameCodec,
   FrameKind,
   OutcomeStatus,
   READ,
