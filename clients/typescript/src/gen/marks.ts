@@ -58,7 +58,8 @@ function membersFault(members: Marks, value: unknown): Fault | undefined {
   const items: readonly unknown[] = Array.isArray(value) ? value : [value];
   for (let at = 0; at < items.length; at++) {
     const fault = requestFault(members, items[at]);
-    if (fault !== undefined) return { ...fault, field: `${items === value ? `[${at}]` : ''}.${fault.field}` };
+    if (fault !== undefined)
+      return { ...fault, field: `${items === value ? `[${at}]` : ''}.${fault.field}` };
   }
   return undefined;
 }
