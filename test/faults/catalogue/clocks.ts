@@ -85,9 +85,13 @@ export const clocks: readonly Fault[] = [
   {
     name: 'clocks-set-back',
     needs: [settableClocks],
-    inject: async ({ site }) => shiftClocks(site.folder, -2 * HOUR_MS),
+    async inject({ site }) {
+      shiftClocks(site.folder, -2 * HOUR_MS);
+      return async () => shiftClocks(site.folder, 2 * HOUR_MS);
+    },
     symptom: {
       title: 'the clocks are set back',
+      problem: 'log-time-ahead',
       log: LOG_OF_ANY_LEADER,
       line: 'the clock was set back by N h',
       metric: JUMP_IS_COUNTED,
