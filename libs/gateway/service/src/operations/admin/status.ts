@@ -1,5 +1,5 @@
 import { isFailure, type ProblemCode, problemLine } from '@kvstore/contract';
-import { clusterStatus } from '../../status/cluster-status.ts';
+import { type BackupDuties, clusterStatus } from '../../status/cluster-status.ts';
 import { levelHold } from '../../status/level-hold.ts';
 import { statusProblems } from '../../status/problems/status-problems.ts';
 import { tuningStatus } from '../../status/tuning-status.ts';
@@ -73,8 +73,17 @@ export const status: Handler<'Status'> = async (_request, context) => {
     feature_level_limit: hold.limit,
     waiting_for_level: hold.waiting,
     open_gateways: openGateways,
-    backups: backups && { ...backups, running: backups.isRunning },
+    backups: backups && backupsDocument(backups),
     plain_traffic: plainTraffic,
     tuning: tuningStatus(nodes),
   };
 };
+
+function backupsDocument({ isRunning, node, standby, troubles = [] }: BackupDuties) {
+  return {
+    running: isRunning,
+    node,
+    standby,
+    troubles: troubles.map(({ node, code, message, remedy }) => ({ node, code, message, remedy })),
+  };
+}
