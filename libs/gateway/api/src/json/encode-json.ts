@@ -80,7 +80,7 @@ export function* jsonParts<M>(
       continue;
     }
     const field = schema.byName.get(name);
-    assert(field !== undefined, `${schema.name} has no field ${name}`);
+    if (field === undefined) throw unknownField(schema, name);
     const { nameWithColon, isBytes, write, writeItem } = memberWriterOf(field);
     yield separator + nameWithColon;
     separator = ',';
@@ -155,7 +155,7 @@ function objectWriter(schema: MessageSchema): Write {
       const field = message[name];
       if (field === undefined) continue;
       const member = members.get(name);
-      assert(member !== undefined, `${schema.name} has no field ${name}`);
+      if (member === undefined) throw unknownField(schema, name);
       if (text !== '{') text += ',';
       text += member.nameWithColon;
       text += field === null ? 'null' : member.write(field, encoding, form);
@@ -236,4 +236,9 @@ function quoted(text: string): string {
 /** Returns the JSON name of an enum value. */
 export function enumJsonName(name: string): string {
   return name.toLowerCase();
+}
+
+/** A bug in the handler, but no broken invariant: it fails this answer, and does not end the process. */
+function unknownField(schema: MessageSchema, name: string): TypeError {
+  return new TypeError(`${schema.name} has no field ${name}`);
 }

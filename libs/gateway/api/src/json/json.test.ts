@@ -134,3 +134,13 @@ test.each([
   const whole = schema as MessageSchema;
   expect([...jsonParts(whole, message)].join('')).toBe(encodeJson(whole, message));
 });
+
+test('an answer with an undeclared field fails, without breaking an invariant', () => {
+  const answer = { revision: 1, isInternal: true };
+  const error = expect.objectContaining({
+    name: 'TypeError',
+    message: 'PutResponse has no field isInternal',
+  }) as Error;
+  expect(() => encodeJson(Put.reply, answer)).toThrow(error);
+  expect(() => [...jsonParts(Put.reply, answer)]).toThrow(error);
+});
