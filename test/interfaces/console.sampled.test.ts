@@ -2,7 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
-import { problemLine, problemsIn } from '@kvstore/contract';
+import { listedProblem, problemsIn } from '@kvstore/contract';
 import { amount, eventually, longTest, some } from '@kvstore/testing';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
 import { Cluster, killLeftoverClusters } from '../support/cluster.ts';
@@ -59,7 +59,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
       await page.look('members-storage-down');
       await page.open(gateway, '#cluster');
       await eventually('the overview prints exactly the problems of the status', async () => {
-        const lines = problemsIn(await kv.call('Status', {}, { timeout: '2s' })).map(problemLine);
+        const lines = problemsIn(await kv.call('Status', {}, { timeout: '2s' })).map(listedProblem);
         const notices = await browser.evaluate(
           `[...document.querySelectorAll('[role=status] > .notice')].map((it) => it.textContent).join('\\n')`,
         );

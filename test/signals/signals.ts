@@ -3,7 +3,7 @@ import { get as httpGet, type IncomingMessage } from 'node:http';
 import { get as httpsGet } from 'node:https';
 import { json } from 'node:stream/consumers';
 import { isDeepStrictEqual } from 'node:util';
-import { type Problem, type ProblemCode, problemLine } from '@kvstore/contract';
+import { listedProblem, type Problem, type ProblemCode } from '@kvstore/contract';
 import { conditionHolds } from '../alerts/evaluation.ts';
 import { Recorder } from '../alerts/recording.ts';
 import type { Observers, Target } from '../faults/fault.ts';
@@ -89,7 +89,7 @@ export function consoleNotice(text: string): Signal {
 async function listedProblems(target: Target): Promise<readonly string[]> {
   const url = `${gatewayOf(target)}/api/v1/admin/status`;
   const { problems } = await getJson<{ problems: readonly Problem[] }>(url);
-  return problems.map((each) => `${each.level} [${each.code}] ${problemLine(each)}`);
+  return problems.map(listedProblem);
 }
 
 /** Sizes and times change between two requests. The number in a name such as `node-2` stays. */

@@ -184,6 +184,7 @@ export async function openGateway(
       version,
       levelLimit: config.featureLevelLimit,
       plainTraffic,
+      isIsolated,
       warnings: () => processWarnings(log),
       ...hostProcess.identity,
     },
@@ -203,12 +204,13 @@ function reportPlainTraffic(
   { config, log }: ServiceStart<FeatureConfig>,
   isIsolated: boolean,
   { inbound, outbound }: Record<'inbound' | 'outbound', readonly PlainTraffic[]>,
-): string[] {
+): PlainTraffic[] {
   // `isolated_network` declares that only this machine can reach the ports, so inbound traffic then
   // needs no warning.
   logPlainTraffic(log, isIsolated ? outbound : [...inbound, ...outbound]);
+  const ports = isIsolated ? inbound.map(({ what }) => ({ what, remedy: undefined })) : inbound;
   // Traffic to backup destinations is only in the status, because the backup service logs it.
-  return [...inbound, ...outbound, ...plainBackupTraffic(config)].map(({ what }) => what);
+  return [...ports, ...outbound, ...plainBackupTraffic(config)];
 }
 
 /** By default, auditing is on if it has destinations. */

@@ -7,8 +7,9 @@ type Status = ReplyOf<'Status'>;
 export function Problems({ status: { problems = [] } }: { status: Status }) {
   return (
     <div role="status">
-      {problems.map(({ level, member, text, remedy }) => (
+      {problems.map(({ level, code, member, text, remedy }) => (
         <p class={`notice ${level}`}>
+          <strong>{level}</strong> [{code}]{' '}
           <Message text={`${member ? `${member}: ` : ''}${text}. ${remedy}`} />
         </p>
       ))}

@@ -174,7 +174,7 @@ test('members are printed as a table, sorted by number', () => {
       'node-3   voter              in 10 s              5         9    yes',
       'node-4   voter              no: does not answer  6         9    yes',
       'node-10  voter              leader               0         9    yes',
-      'warning: node-2: storage does not answer. Start it.',
+      'warning [member-silent] node-2: storage does not answer. Start it.',
       '',
     ].join('\n'),
   );

@@ -21,8 +21,8 @@ import {
   faultLineOf,
   faultsOf,
   type HeldBack,
+  listedProblem,
   type Problem,
-  problemLine,
   problemsIn,
   STORAGES_BEHIND,
 } from '@kvstore/contract';
@@ -189,7 +189,7 @@ export function membersTable({ leader, members }: Members, problems: readonly Pr
       healthOf(each, problems),
     ]);
   const table = textTable([['NODE', 'ROLE', 'LEADS', 'PRIORITY', 'LOG', 'HEALTHY'], ...rows]);
-  return table + problems.map((each) => `${each.level}: ${problemLine(each)}\n`).join('');
+  return table + problems.map((each) => `${listedProblem(each)}\n`).join('');
 }
 
 function leadsWhen({ leads_in_seconds: seconds, held_back: heldBack }: Member): string {

@@ -146,7 +146,7 @@ export { LeaseBoard } from './lease-board.ts';
 export type { Moment } from './lease-board.ts';
 export { Limits, SAMPLES_SEPARATOR } from './limits.ts';
 export { isDirectoryFault, memberFaults } from './member-faults.ts';
-export { faultLineOf, faultsOf, problem, problemLine } from './problems.ts';
+export { faultLineOf, faultsOf, listedProblem, problem, problemLine } from './problems.ts';
 export type { Problem, ProblemCode } from './problems.ts';
 export { problemsIn } from './previous-status.ts';
 export type { DirectoryFault, DiskFault, MemberFault } from './member-faults.ts';

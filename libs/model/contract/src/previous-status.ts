@@ -13,11 +13,13 @@ interface Status {
 }
 
 const INCOMPLETE = 'this list is incomplete, because the gateway runs the previous release';
+const REMEDY =
+  'Read its other problems in its console, or upgrade it: see `kvstore docs upgrading`.';
 
 export function problemsIn({ problems, groups, warnings = [] }: Status): readonly Problem[] {
   if (problems !== undefined) return problems as readonly Problem[];
   return [
     ...(groups?.[0]?.members ?? []).flatMap(memberFaults),
-    problem('upgrade-pending', [INCOMPLETE, ...warnings].join('; ')),
+    problem('upgrade-pending', [INCOMPLETE, ...warnings].join('; '), { remedy: REMEDY }),
   ];
 }

@@ -90,6 +90,11 @@ export function problemLine({ member, text, remedy }: Problem): string {
   return member ? `${member}: ${text}. ${remedy}` : `${text}. ${remedy}`;
 }
 
+/** The line that commands print. */
+export function listedProblem(each: Problem): string {
+  return `${each.level} [${each.code}] ${problemLine(each)}`;
+}
+
 /** The problems that make this member unhealthy. */
 export function faultsOf(problems: readonly Problem[], node: string | undefined): Problem[] {
   return problems.filter(({ member, services }) => member === node && services.length > 0);

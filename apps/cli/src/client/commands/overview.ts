@@ -3,7 +3,7 @@
  * json` prints the full reply.
  */
 import type { ReplyOf } from '@kvstore/client';
-import { faultLineOf, faultsOf, type Problem, problemLine, problemsIn } from '@kvstore/contract';
+import { faultLineOf, faultsOf, listedProblem, type Problem, problemsIn } from '@kvstore/contract';
 import { sizeText } from '@kvstore/std';
 import { escapeControls, notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
@@ -63,7 +63,7 @@ export const overviewCommands: readonly ClientCommand[] = [status, metrics, memb
 
 /** Not a table, whose cells are cut off on a terminal. */
 function problemsText(problems: readonly Problem[]): string {
-  const lines = problems.map((each) => `${each.level} [${each.code}] ${problemLine(each)}`);
+  const lines = problems.map(listedProblem);
   return lines.length === 0 ? '' : `\nproblems\n${lines.map(escapeControls).join('\n')}\n`;
 }
 

@@ -30,8 +30,10 @@ export interface GatewayIdentity {
   readonly levelLimit?: number | undefined;
   /** The NATS server that this gateway currently uses, or null if there is none. */
   readonly nats: () => NatsAnswer | null;
-  /** The traffic that this process sends or receives over the network without encryption. */
-  readonly plainTraffic?: readonly string[];
+  /** The traffic that this process sends or receives over the network without encryption. It has no remedy if it is harmless. */
+  readonly plainTraffic?: readonly { readonly what: string; readonly remedy: string | undefined }[];
+  /** Whether `isolated_network` declares that only trusted clients reach the processes. */
+  readonly isIsolated?: boolean;
   readonly warnings?: () => readonly ProcessWarning[];
   /**
    * Finds the gateways that need no credentials (see `OpenGateways.exchangeAndFindOpen`). Absent if the store has

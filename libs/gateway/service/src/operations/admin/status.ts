@@ -42,12 +42,6 @@ export const status: Handler<'Status'> = async (_request, context) => {
   const features = Object.assign({}, ...derivedByFeatures, ...readByFeatures) as FeatureStatus;
   const hold = levelHold(identity.levelLimit, nodes);
   const cluster = clusterStatus(identity, nodes, kv, addresses);
-  const plainTraffic = [
-    ...(identity.plainTraffic ?? []).map((what) => `${identity.gateway}: ${what}`),
-    ...nodes.flatMap(({ node, consensus }) =>
-      (consensus?.plainTraffic ?? []).map((what) => `${node}: ${what}`),
-    ),
-  ];
   const problems = statusProblems({
     identity,
     notReadyReason: kv.notReadyReason,
@@ -55,7 +49,6 @@ export const status: Handler<'Status'> = async (_request, context) => {
     cluster,
     hold,
     openGateways,
-    plainTraffic,
     backups,
     unfinishedImport,
     features,
@@ -73,8 +66,13 @@ export const status: Handler<'Status'> = async (_request, context) => {
     feature_level_limit: hold.limit,
     waiting_for_level: hold.waiting,
     open_gateways: openGateways,
-    backups: backups && backupsDocument(backups),
-    plain_traffic: plainTraffic,
+    backups: backups === undefined ? null : backupsDocument(backups),
+    plain_traffic: [
+      ...(identity.plainTraffic ?? []).map(({ what }) => `${identity.gateway}: ${what}`),
+      ...nodes.flatMap(({ node, consensus }) =>
+        (consensus?.plainTraffic ?? []).map((what) => `${node}: ${what}`),
+      ),
+    ],
     tuning: tuningStatus(nodes),
   };
 };

@@ -16,7 +16,8 @@ export function* featureProblems(features: FeatureStatus): Iterable<Problem> {
   }
   for (const { namespace: subject, warning, used_percent: used } of quotas ?? []) {
     const level = (used ?? 0) >= 100 ? 'critical' : 'warning';
-    if (warning) yield problem('quota', warning, { level, subject });
+    const remedy = `\`kvstore du -n ${subject}\` shows the largest prefixes, and \`kvstore quota set ${subject}\` changes the limits.`;
+    if (warning) yield problem('quota', warning, { level, subject, remedy });
   }
   for (const { name: subject, state, detail } of sinks ?? []) {
     const isDelivering = state === 'running' || state === 'snapshot';

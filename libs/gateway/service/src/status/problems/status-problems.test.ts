@@ -11,7 +11,6 @@ const HEALTHY = {
   nodes: [],
   hold: { limit: null, waiting: [] },
   openGateways: [],
-  plainTraffic: [],
   features: {},
 };
 
@@ -31,6 +30,9 @@ const disk = (level: string, days: number | null) => ({
 const sink = (state: string, detail?: string) => ({
   features: { sinks: [{ name: 'billing', state, detail }] },
 });
+const plainNats = {
+  nodes: [{ node: 'node-1', consensus: { plainTraffic: ['NATS'], progress: [] } }],
+};
 const stalled = { healthy: false, fault: 'disk-stalled' };
 
 test.each([
@@ -44,7 +46,11 @@ test.each([
   [disk('ok', 30), ['warning disk-capacity node-1: will reach']],
   [disk('ok', 31), []],
   [{ ...disk('warning', 0), openGateways: ['gateway-2'] }, ['critical open-gateway', 'warning']],
-  [{ plainTraffic: ['node-1: NATS'] }, ['plain-traffic traffic is not encrypted: node-1: NATS.']],
+  [plainNats, ['plain-traffic node-1: does not encrypt NATS. To encrypt it, set nats_tls']],
+  [{ ...plainNats, identity: { isIsolated: true } }, []],
+  [{ identity: { plainTraffic: [{ what: 'REST', remedy: 'set tls' }] } }, ['REST. To encrypt it']],
+  [{ identity: { plainTraffic: [{ what: 'metrics' }] } }, []],
+  [{ ...sink('waiting', 'Not claimed.'), cluster: groupOf({}, '') }, ['no-leader']],
   [sink('denied', 'Its owner may not.'), ['sink Sink billing is denied: Its owner may not. The']],
   [sink('paused'), []],
   [sink('running', 'No reader has asked.'), []],

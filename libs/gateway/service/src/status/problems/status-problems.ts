@@ -18,7 +18,6 @@ export interface StatusFacts {
   readonly cluster: ClusterStatus;
   readonly hold: LevelHold;
   readonly openGateways: readonly string[];
-  readonly plainTraffic: readonly string[];
   readonly backups: BackupDuties | undefined;
   readonly unfinishedImport: string | undefined;
   readonly features: FeatureStatus;
@@ -26,7 +25,7 @@ export interface StatusFacts {
 
 /** Returns the critical problems first. */
 export function statusProblems(facts: StatusFacts): readonly Problem[] {
-  const { identity, nodes, cluster, unfinishedImport } = facts;
+  const { identity, nodes, cluster, unfinishedImport, features } = facts;
   const problems = [
     ...availabilityProblems(facts),
     ...spaceProblems(nodes),
@@ -35,7 +34,8 @@ export function statusProblems(facts: StatusFacts): readonly Problem[] {
     ...clockProblems(nodes),
     ...otherStoreProblems(nodes),
     ...backupProblems(facts),
-    ...featureProblems(facts.features),
+    // Without a leader, no gateway can claim a sink, so the state of each would mislead.
+    ...featureProblems(cluster.groups[0]?.leader ? features : { ...features, sinks: [] }),
     ...(unfinishedImport === undefined ? [] : [problem('unfinished-import', unfinishedImport)]),
     ...securityProblems(facts),
     ...levelProblems(facts),
@@ -66,12 +66,22 @@ function* backupProblems({ backups }: StatusFacts) {
   }
 }
 
-function* securityProblems({ openGateways, plainTraffic }: StatusFacts) {
+function* securityProblems({ identity, nodes, openGateways }: StatusFacts) {
   for (const member of openGateways) {
     yield problem('open-gateway', 'requires no credentials', { level: 'critical', member });
   }
-  if (plainTraffic.length > 0) {
-    yield problem('plain-traffic', `traffic is not encrypted: ${plainTraffic.join('; ')}`);
+  const traffic = [
+    ...(identity.plainTraffic ?? []).map((each) => ({ ...each, member: identity.gateway })),
+    ...(identity.isIsolated === true ? [] : nodes).flatMap(({ node: member, consensus }) =>
+      (consensus?.plainTraffic ?? []).map((what) => ({ what, member, remedy: 'set nats_tls' })),
+    ),
+  ];
+  for (const { what, member, remedy } of traffic) {
+    if (remedy === undefined) continue;
+    yield problem('plain-traffic', `does not encrypt ${what}`, {
+      member,
+      remedy: `To encrypt it, ${remedy}: see \`kvstore docs security\`.`,
+    });
   }
 }
 
