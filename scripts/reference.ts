@@ -49,8 +49,10 @@ ${GENERATED}
 REST answers errors as \`application/problem+json\` (RFC 9457): \`{type, title, status, detail, code,
 request_id, retryable}\` and, where it helps, members specific to the error (e.g. the actual revision). gRPC
 carries the same code in \`google.rpc.ErrorInfo.reason\`, GraphQL in \`extensions.code\`.
-Most errors about one field of the request have its path in \`field\`, such as \`samples[2].time_ms\`: for gRPC in
+Many errors about one field of the request have its path in \`field\`, such as \`samples[2].time_ms\`: for gRPC in
 \`ErrorInfo.metadata\`, and for GraphQL in \`extensions\`, with the names of its schema (\`samples[2].timeMs\`).
+These include an invalid namespace, key, time to live or listing cursor, and an unknown JSON member or query
+parameter. A variable of the wrong type in GraphQL has no \`field\`, and neither has a failed item of a batch.
 \`CONDITION_FAILED\` has the status 409 instead of 412 for a transaction, a held lock, a value that cannot be
 patched, a refused restore, and a refused change of users or roles.
 

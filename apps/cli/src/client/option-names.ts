@@ -5,10 +5,12 @@ export function optionNameOf(field: string): string {
   return field.replace(/_seconds$/, '').replaceAll('_', '-');
 }
 
-/** Names the option that the user gave for a refused field, if their names differ. */
+/** Names the option that the user gave for a field in the message, if their names differ. */
 export function optionHint(error: unknown, argv: readonly string[]): string[] {
-  const field = KvError.is(error) ? error.details['field'] : undefined;
+  if (!KvError.is(error)) return [];
+  const field = error.details['field'];
   if (typeof field !== 'string' || optionNameOf(field) === field) return [];
+  if (!error.message.includes(field)) return [];
   const option = `--${optionNameOf(field)}`;
   return argv.some((word) => word.split('=')[0] === option) ? [`${option} sets ${field}`] : [];
 }

@@ -340,3 +340,27 @@ test.each([
   const { errors } = await post(JSON.stringify({ query }));
   expect(errors[0]?.message).toContain(message);
 });
+
+const mutation = (field: string, input: string) =>
+  `mutation { ${field}(input: {${input}}) { __typename } }`;
+
+test.each([
+  [
+    mutation('seriesAppend', 'name: "s", samples: [{timeMs: 1, value: 1}, {timeMs: -5, value: 1}]'),
+    'samples[1].timeMs',
+  ],
+  [mutation('put', 'key: "a", text: "", ttlSeconds: 0'), 'ttlSeconds'],
+  [mutation('put', 'key: "a", text: "", ttlSeconds: -3'), 'ttlSeconds'],
+  [mutation('put', 'key: "", text: ""'), 'key'],
+  [mutation('put', 'key: "a", text: "", json: 1'), 'json'],
+  [mutation('batchPut', 'entries: [{key: "a", text: "", json: 1}]'), 'entries[0].json'],
+  [mutation('transaction', 'operations: [{type: GET, key: ""}]'), 'operations[0].key'],
+  [mutation('leaseGrant', 'ttlSeconds: -1'), 'ttlSeconds'],
+  [mutation('deleteRange', 'prefix: ""'), 'prefix'],
+  ['{ keys(first: -1) { nodes { key } } }', 'first'],
+  ['{ keys(after: "zz") { nodes { key } } }', 'after'],
+  ['{ key(key: "a", namespace: "A B") { key } }', 'namespace'],
+])('the error for %s names the field %s', async (query, field) => {
+  const { errors } = await post(JSON.stringify({ query }));
+  expect(errors[0]?.extensions).toMatchObject({ field });
+});

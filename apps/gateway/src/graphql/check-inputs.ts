@@ -35,7 +35,8 @@ export function checkInputs({ plan: { root }, variables }: PreparedOperation): v
     const operation = info.fieldName.replace(/^./, (letter) => letter.toUpperCase());
     const input = valueFromASTUntyped(argument.value, values) as Input;
     const fault = inputFault(operationOf(operation as OperationName).request, input, 'input');
-    if (fault !== undefined) refuse(`Nothing was written. In ${name}, ${fault}.`);
+    if (fault === undefined) continue;
+    refuse(`Nothing was written. In ${name}, ${fault}.`, /^input\.(\S+)/.exec(fault)?.[1]);
   }
 }
 

@@ -14,8 +14,6 @@ const KEYS_ONLY = 'a selection of only id, namespace, key, version and modRevisi
 /** `node` is the field of the GraphQL document that failed. */
 export function withGraphqlNames(failure: Failure, node: ASTNode | undefined): Failure {
   const { sentence, detail, extra } = failure;
-  // A copy of a failure with another detail still has the sentence of the original.
-  if (sentence === undefined || spell(sentence) !== detail) return failure;
   const given = node?.kind === Kind.FIELD ? node.arguments : undefined;
   const nameOf = (field: string): string => {
     if (field === 'keys_only') return KEYS_ONLY;
@@ -25,7 +23,9 @@ export function withGraphqlNames(failure: Failure, node: ASTNode | undefined): F
   const field = extra?.['field'];
   return {
     ...failure,
-    detail: spell(sentence, nameOf),
+    // A copy of a failure with another detail still has the sentence of the original.
+    ...(sentence !== undefined &&
+      spell(sentence) === detail && { detail: spell(sentence, nameOf) }),
     ...(typeof field === 'string' && { extra: { ...extra, field: nameOf(field) } }),
   };
 }

@@ -14,7 +14,7 @@ import {
   type StreamRequestOf,
   valueFault,
 } from '@kvstore/api';
-import { refuse } from '@kvstore/contract';
+import { FailureException, refuse, withinField } from '@kvstore/contract';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -90,11 +90,13 @@ function messageOf(schema: MessageSchema, args: Fields): Fields {
     if (field === undefined || value === undefined) continue;
     const { name, type, rule, mark } = field;
     const fault = mark === 'NAMESPACE' ? valueFault(mark, value) : undefined;
-    if (fault !== undefined) refuse(`${given} ${fault}.`);
+    if (fault !== undefined) refuse(`${given} ${fault}.`, name);
     if (rule === 'map') message[name] = mapOf(value as readonly Tag[]);
     else if (rule === 'list')
-      message[name] = (value as unknown[]).map((each) => convertValue(type, each, name));
-    else message[name] = convertValue(type, value, name);
+      message[name] = (value as unknown[]).map((each, index) =>
+        convertField(type, each, name, index),
+      );
+    else message[name] = convertField(type, value, name);
   }
   return message;
 }
@@ -110,6 +112,21 @@ export function fieldsOf(schema: MessageSchema): ReadonlyMap<string, Field> {
 
 function mapFields({ fields }: MessageSchema): ReadonlyMap<string, Field> {
   return new Map(fields.map((field) => [graphqlName(field.name), field]));
+}
+
+function convertField(type: Field['type'], value: unknown, name: string, index?: number): unknown {
+  try {
+    return convertValue(type, value, name);
+  } catch (error) {
+    throw located(error, name, index);
+  }
+}
+
+/** Puts the field `name`, or its item at `index`, in front of the path that a refusal names. */
+export function located(error: unknown, name: string, index?: number): unknown {
+  if (!(error instanceof FailureException)) return error;
+  const path = index === undefined ? name : `${name}[${index}]`;
+  return new FailureException(withinField(error.failure, path));
 }
 
 function convertValue(type: Field['type'], value: unknown, name: string): unknown {

@@ -426,3 +426,30 @@ test('thousands of pipelined requests are answered in order', async () => {
   const ids = [...answers.matchAll(/x-request-id: r(\d+)/g)].map((match) => Number(match[1]));
   expect(ids).toEqual(Array.from({ length: count }, (_, i) => i));
 });
+
+const putting = (fields: object) => ({
+  operations: [{ type: 'put', key: 'a', value: 'v', ...fields }],
+});
+
+test.each<[request: string, field: string, body?: object]>([
+  ['POST transaction', 'operations[0].ttl_seconds', putting({ ttl_seconds: -1 })],
+  ['POST transaction', 'operations[0].key', putting({ key: '' })],
+  [
+    'POST transaction',
+    'operations[0].key',
+    putting({ key: '', conditions: [{ if_exists: true }] }),
+  ],
+  ['POST transaction', 'operations[0].json', putting({ json: 1 })],
+  ['POST transaction', 'operations[0].ttlSeconds', putting({ ttlSeconds: 1 })],
+  ['GET keys/a?namespace=', 'namespace'],
+  ['GET keys?namespace=A', 'namespace'],
+  ['GET keys?cursor=zz', 'cursor'],
+  ['GET keys?limt=5', 'limt'],
+  ['DELETE admin/sinks/A_B', 'name'],
+  ['PUT admin/roles/r', 'permissions[1]', { permissions: ['kvstore:read', 'kvstore:raed'] }],
+])('the problem of %s names the field %s', async (...[request, field, body]) => {
+  const [method = '', path] = request.split(' ');
+  const headers = { 'content-type': 'application/json' };
+  const init = body === undefined ? { method } : { method, headers, body: JSON.stringify(body) };
+  expect(problemOf(await gateway.request(`/api/v1/${path}`, init))).toMatchObject({ field });
+});

@@ -5,7 +5,7 @@
  * Form-encoding rules apply: `+` is a space, `&` separates, and empty parts are skipped.
  */
 import { isUtf8 } from 'node:buffer';
-import { failure, type Failure } from '@kvstore/contract';
+import { failure, type Failure, invalidRequest } from '@kvstore/contract';
 import { editDistance, nearestName } from '@kvstore/std';
 import { percentDecode } from './percent.ts';
 
@@ -54,7 +54,7 @@ export function parseQuery(
     const earlier = values.get(name);
     if (earlier === undefined) values.set(name, [value]);
     else if (table[name] === 'repeated') earlier.push(value);
-    else return failure('INVALID_ARGUMENT', `The query parameter ${name} is given twice.`);
+    else return invalidRequest(`The query parameter ${name} is given twice.`, name);
   }
   return new Query(values);
 }
@@ -67,7 +67,7 @@ function unknownParameter(name: string, table: ParameterTable): Failure {
   const hint = isTypo
     ? `the nearest is "${nearest}"`
     : `this route accepts ${known.length === 0 ? 'no parameters' : `only ${known.join(', ')}`}`;
-  return failure('INVALID_ARGUMENT', `Unknown query parameter ${JSON.stringify(shown)}; ${hint}.`);
+  return invalidRequest(`Unknown query parameter ${JSON.stringify(shown)}; ${hint}.`, shown);
 }
 
 function decode(text: string): string | undefined {

@@ -304,10 +304,19 @@ export function conditionFailed(
   return { kind: 'failure', code: 'CONDITION_FAILED', ...wording(detail), ...more, extra };
 }
 
-/** The member `field` of the problem is the first field that `sentence` names. */
-export function invalidRequest(sentence: Phrase): Failure {
-  const [field] = fieldsIn(sentence);
+/** `field` becomes a member of the problem. By default it is the first that `sentence` names. */
+export function invalidRequest(sentence: Phrase, field = fieldsIn(sentence)[0]): Failure {
   return failure('INVALID_ARGUMENT', sentence, field === undefined ? {} : { extra: { field } });
+}
+
+export function withField(refusal: Failure, field: string): Failure {
+  return { ...refusal, extra: { ...refusal.extra, field } };
+}
+
+/** Locates the refusal of a part of a request: `key` within `entries[2]` is `entries[2].key`. */
+export function withinField(refusal: Failure, path: string): Failure {
+  const field = refusal.extra?.['field'];
+  return withField(refusal, typeof field === 'string' ? `${path}.${field}` : path);
 }
 
 function wording(sentence: Phrase): Pick<Failure, 'detail' | 'sentence'> {
@@ -344,6 +353,6 @@ export function orThrow<Answer extends object | undefined>(
 }
 
 /** Refuses a request as INVALID_ARGUMENT. */
-export function refuse(detail: Phrase): never {
-  throw new FailureException(invalidRequest(detail));
+export function refuse(detail: Phrase, field?: string): never {
+  throw new FailureException(invalidRequest(detail, field));
 }

@@ -127,6 +127,8 @@ export {
   isFailure,
   orThrow,
   refuse,
+  withField,
+  withinField,
 } from './errors.ts';
 export type { ErrorCode, Failure, JsonValue } from './errors.ts';
 export {

@@ -5,12 +5,16 @@ import {
   failure,
   type QueryReply,
   type ReadAnswer,
+  withField,
 } from '@kvstore/contract';
 import { assert, assertNever, ByteReader, type Revision } from '@kvstore/std';
 import { decodeRecord, decodeResult, type Query, revisionNeededBy } from '@kvstore/state-machine';
 import type { GetRequest, GetResult, QueryAnswer } from './kv-cluster.ts';
 
 export const RETRY_AFTER_MS = 1_000;
+
+/** These queries get their revision from other fields of a request than `revision`. */
+const READS_OF_CHANGES: ReadonlySet<string> = new Set(['history', 'changes', 'index-changes']);
 
 export function getResultOf(
   answer: ReadAnswer,
@@ -30,7 +34,7 @@ export function getResultOf(
     case AnswerKind.failed:
       return readFailed();
     case AnswerKind.future:
-      return futureRevisionFailure(request.atRevision, storeRevision);
+      return withField(futureRevisionFailure(request.atRevision, storeRevision), 'revision');
     default:
       return assertNever(answer.kind);
   }
@@ -46,7 +50,8 @@ export function queryAnswerOf<Asked extends Query>(
   // does not exist yet.
   if (!('kind' in result)) return { kind: 'answered', result, revision };
   if (result.kind === 'compacted') return compactedFailure(result.oldest);
-  return futureRevisionFailure(revisionNeededBy(query), revision);
+  const refusal = futureRevisionFailure(revisionNeededBy(query), revision);
+  return READS_OF_CHANGES.has(query.kind) ? refusal : withField(refusal, 'revision');
 }
 
 function compactedFailure(oldest: number): Failure {

@@ -74,5 +74,5 @@ export function connectionOf(
 export function limitOf({ first }: { readonly first?: number | null }): number | undefined {
   if (first === undefined || first === null) return undefined;
   if (first >= 1) return first;
-  refuse('The argument first must be at least 1.');
+  refuse('The argument first must be at least 1.', 'first');
 }

@@ -12,7 +12,7 @@ import type {
   TransactionInput,
 } from '../gen/arguments.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
-import type { GraphqlForm, RequestFields } from '../messages.ts';
+import { type GraphqlForm, located, type RequestFields } from '../messages.ts';
 import type { KeyLocation } from './entry-identity.ts';
 import { valueOf, withOperand, withValue } from './value-input.ts';
 
@@ -20,6 +20,18 @@ interface FailedCondition {
   readonly operation: number;
   readonly condition: string;
 }
+
+/** Converts an item of each list in an input. */
+const converters = {
+  entries: itemConverter(
+    'entries',
+    withValue<MutationArgs['batchPut']['input']['entries'][number]>,
+  ),
+  operations: itemConverter('operations', operationOf),
+  compare: itemConverter('compare', withOperand),
+  success: itemConverter('success', operationOf),
+  failure: itemConverter('failure', operationOf),
+};
 
 @Resolver('Mutation')
 export class MutationResolver {
@@ -57,7 +69,7 @@ export class MutationResolver {
     @Args() { input }: MutationArgs['batchPut'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'BatchPut'>> {
-    const entries = input.entries.map(withValue);
+    const entries = input.entries.map(converters.entries);
     return withEntryLocations(await context.run('BatchPut', { ...input, entries }), input);
   }
 
@@ -113,10 +125,10 @@ export class MutationResolver {
   ): Promise<ReplyOf<'Transaction'>> {
     const request: RequestFields<'Transaction'> = {
       ...input,
-      operations: input.operations?.map(operationOf),
-      compare: input.compare?.map(withOperand),
-      success: input.success?.map(operationOf),
-      failure: input.failure?.map(operationOf),
+      operations: input.operations?.map(converters.operations),
+      compare: input.compare?.map(converters.compare),
+      success: input.success?.map(converters.success),
+      failure: input.failure?.map(converters.failure),
     };
     try {
       return withEntryLocations(await context.run('Transaction', request), input);
@@ -124,6 +136,20 @@ export class MutationResolver {
       throw error instanceof FailureException ? withGraphqlConditionNames(error, input) : error;
     }
   }
+}
+
+/** Wraps `convert` so that a refusal names the item of the list. */
+function itemConverter<Item, Result>(
+  list: string,
+  convert: (item: Item, index: number) => Result,
+): (item: Item, index: number) => Result {
+  return (item, index) => {
+    try {
+      return convert(item, index);
+    } catch (error) {
+      throw located(error, list, index);
+    }
+  };
 }
 
 /**
@@ -155,7 +181,7 @@ function operationOf({
         ifExists: conditions.exists,
         ifVersionMatch: conditions.version,
         ifRevisionMatch: conditions.modRevision,
-        ifValueMatch: valueOf(conditions),
+        ifValueMatch: valueOf(conditions, 'conditions.'),
       },
     ],
   };

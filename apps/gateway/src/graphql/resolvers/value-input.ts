@@ -10,18 +10,21 @@ import { checkedText } from '../messages.ts';
 
 type ValueInput = Pick<PutInput, 'text' | 'json' | 'value' | 'contentType' | 'contentEncoding'>;
 
-/** Returns undefined if no value was given. */
-export function valueOf({ text, json, value }: ValueInput): Uint8Array | undefined {
+/** Returns undefined if no value was given. `path` precedes the field that a refusal names. */
+export function valueOf({ text, json, value }: ValueInput, path = ''): Uint8Array | undefined {
   const hasText = typeof text === 'string';
   if (json && (hasText || value)) {
-    refuse(`Give the value either as json or as ${hasText ? 'text' : 'value'}, not both.`);
+    refuse(
+      `Give the value either as json or as ${hasText ? 'text' : 'value'}, not both.`,
+      `${path}json`,
+    );
   }
   if (json) return Buffer.from(json.jsonText);
   // Reject a lone `json: null`. The client may mean the JSON value null, and treating the field as
   // absent would silently drop a condition on that value.
   if (json === null && !hasText && !value) refuse(NULL_VALUE);
   if (!hasText) return value ?? undefined;
-  if (value) refuse('Give the value either as text or as value, not both.');
+  if (value) refuse('Give the value either as text or as value, not both.', `${path}text`);
   return Buffer.from(checkedText(text));
 }
 

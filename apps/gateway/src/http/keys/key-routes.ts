@@ -138,7 +138,7 @@ function decodeTarget(
   // A GET or DELETE with an empty key probably meant `/api/v1/keys`, without the trailing slash.
   // Say so before parsing the query, which would fail with a less helpful error.
   const isPut = parameters === PUT_PARAMETERS;
-  if (target.key.length === 0 && !isPut) refuse(EMPTY_KEY_MESSAGE);
+  if (target.key.length === 0 && !isPut) refuse(EMPTY_KEY_MESSAGE, 'key');
   const query = orThrow(parseQuery(target.query, parameters));
   exchange.timeoutMs = timeoutOf(query);
   return { key: target.key, query };

@@ -118,7 +118,9 @@ export function rangeOf(request: { only_namespace: string; prefix: string }): Fe
 
 /** Validates the name of a sink, which has the same syntax as a node id. */
 export function validatedSinkName(name: string): string {
-  return isNodeId(name) ? name : refuse('The name of a sink must match [a-z0-9][a-z0-9-]{0,31}.');
+  return isNodeId(name)
+    ? name
+    : refuse('The name of a sink must match [a-z0-9][a-z0-9-]{0,31}.', 'name');
 }
 
 export function throwSinkNotFound(name: string): never {

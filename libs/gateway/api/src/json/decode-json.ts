@@ -86,7 +86,8 @@ function withJsonAsText(
   path: string,
 ): JsonObject {
   for (const name of ['value', 'number', ENCODING, 'content_encoding']) {
-    if (isGiven(fields[name])) refuse(`has both ${path}json and ${name}: use only one`);
+    if (isGiven(fields[name]))
+      refuse(phrase`has both ${{ field: `${path}json` }} and ${name}: use only one`);
   }
   fields['value'] =
     storedJson(json) ?? refuse(`has more than ${NESTING_MAX} levels in ${path}json`);
@@ -105,14 +106,15 @@ function encodingIn(value: JsonObject, path: string): Encoding {
   return refuseValue(path + ENCODING, '"utf8" or "base64"');
 }
 
-function unknownFieldText(name: string, known: readonly FieldSchema[], path: string): string {
+function unknownFieldText(name: string, known: readonly FieldSchema[], path: string): Phrase {
   const nearest = nearestName(
     name,
     known.map((field) => field.name),
   );
   const hint =
     nearest === undefined ? 'no fields are accepted here' : `the nearest is "${nearest}"`;
-  return `has no field ${JSON.stringify(path + name.slice(0, 64))}; ${hint}`;
+  const escaped = JSON.stringify(path + name.slice(0, 64)).slice(1, -1);
+  return phrase`has no field "${{ field: escaped }}"; ${hint}`;
 }
 
 function decodeField(

@@ -10,6 +10,7 @@ import {
   type Failure,
   failure,
   Limits,
+  withinField,
 } from '@kvstore/contract';
 import {
   commandBytesMax,
@@ -159,12 +160,14 @@ function checkTransaction(request: Omit<TransactionCommand, 'digest'>): Failure 
     const refusal = checkBound(key) ?? checkBound(end);
     if (refusal !== undefined) return refusal;
   }
-  for (const { key } of compares) {
-    const refusal = checkKey(key);
-    if (refusal !== undefined) return refusal;
+  for (const compare of compares) {
+    const refusal = checkKey(compare.key);
+    if (refusal !== undefined) return withinField(refusal, `compare[${compares.indexOf(compare)}]`);
   }
   return (
-    checkOperations(success) ?? checkOperations(failureOperations) ?? checkTransactionSize(request)
+    checkOperations(success, 'success') ??
+    checkOperations(failureOperations, 'failure') ??
+    checkTransactionSize(request)
   );
 }
 
@@ -204,7 +207,7 @@ export function encodedBytesOf(request: WriteRequest): number {
   return writer.length;
 }
 
-function checkOperations(operations: readonly Operation[]): Failure | undefined {
+function checkOperations(operations: readonly Operation[], field: string): Failure | undefined {
   // For each operation, the index of an earlier one that writes the same key, or -1.
   const earlierWriteIndexes = earlierWrites(operations);
   for (let index = 0; index < operations.length; index++) {
@@ -214,7 +217,8 @@ function checkOperations(operations: readonly Operation[]): Failure | undefined 
       (operation.kind === 'put' ? checkContent(operation) : undefined) ??
       (operation.kind === 'add' ? checkTtl(operation.ttlMs) : undefined);
     if (refusal !== undefined) {
-      return { ...refusal, detail: `Operation ${index}: ${refusal.detail}` };
+      const detail = `Operation ${index}: ${refusal.detail}`;
+      return withinField({ ...refusal, detail }, `${field}[${index}]`);
     }
     if (operation.kind === 'get' || earlierWriteIndexes[index] === -1) continue;
     const detail = `Operations ${earlierWriteIndexes[index]} and ${index} write the same key: a transaction may write a key only once.`;

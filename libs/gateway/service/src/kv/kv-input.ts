@@ -3,7 +3,14 @@
  * protocols. Each check returns a `Failure`, or undefined if the input is valid.
  */
 import { isUtf8 } from 'node:buffer';
-import { checkKeyLength, checkMediaType, failure, Limits, type Failure } from '@kvstore/contract';
+import {
+  checkKeyLength,
+  checkMediaType,
+  failure,
+  invalidRequest,
+  Limits,
+  type Failure,
+} from '@kvstore/contract';
 import { MESSAGE_BYTES_MAX, type Condition, type Tag } from '@kvstore/state-machine';
 import { BYTES_TYPE } from '@kvstore/std';
 
@@ -15,13 +22,13 @@ const PRINTABLE = /^[\x20-\x7e]+$/;
 
 export function checkNamespace(namespace: string): Failure | undefined {
   if (namespace === DEFAULT_NAMESPACE || NAMESPACE.test(namespace)) return undefined;
-  return invalid('A namespace must match [a-z0-9][a-z0-9._-]{0,62}.');
+  return invalidRequest('A namespace must match [a-z0-9][a-z0-9._-]{0,62}.', 'namespace');
 }
 
 export function checkKey(key: Uint8Array): Failure | undefined {
   const refusal = checkKeyLength(key.length);
   if (refusal !== undefined || isAscii(key) || isUtf8(key)) return refusal;
-  return invalid('The key is not UTF-8.');
+  return invalidRequest('The key is not UTF-8.', 'key');
 }
 
 /** For input as short as a key, a loop is faster than a native call. */
@@ -63,20 +70,20 @@ export function sortedTags(tags: readonly Tag[]): readonly Tag[] {
 export function checkLeaseTtl(ttlMs: number): Failure | undefined {
   const { leaseTtlMsMin: min, leaseTtlMsMax: max } = Limits;
   if (Number.isSafeInteger(ttlMs) && ttlMs >= min && ttlMs <= max) return undefined;
-  return invalid('The time to live of a lease must be 1 second to 24 hours.');
+  return invalidRequest('The time to live of a lease must be 1 second to 24 hours.', 'ttl_seconds');
 }
 
 export function checkTimeout(timeoutMs: number): Failure | undefined {
   if (Number.isSafeInteger(timeoutMs) && timeoutMs >= 1 && timeoutMs <= Limits.timeoutMsMax) {
     return undefined;
   }
-  return invalid(`A timeout must be 1 ms to ${Limits.timeoutMsMax / 1_000} s.`);
+  return invalidRequest(`A timeout must be 1 ms to ${Limits.timeoutMsMax / 1_000} s.`);
 }
 
 export function checkIdempotencyKey(key: string | undefined): Failure | undefined {
   if (key === undefined) return undefined;
   if (key.length <= Limits.idempotencyKeyBytesMax && PRINTABLE.test(key)) return undefined;
-  return invalid(
+  return invalidRequest(
     `An idempotency key must be 1 to ${Limits.idempotencyKeyBytesMax} printable ASCII characters.`,
   );
 }
@@ -85,14 +92,12 @@ export function checkConditions(conditions: readonly Condition[]): Failure | und
   for (const condition of conditions) {
     if (!('revisions' in condition)) continue;
     if (condition.revisions.length > Limits.conditionRevisionsMax) {
-      return invalid(`A condition may name at most ${Limits.conditionRevisionsMax} revisions.`);
+      return invalidRequest(
+        `A condition may name at most ${Limits.conditionRevisionsMax} revisions.`,
+      );
     }
   }
   return undefined;
-}
-
-function invalid(detail: string): Failure {
-  return failure('INVALID_ARGUMENT', detail);
 }
 
 export function checkMessage(message: string | undefined): Failure | undefined {

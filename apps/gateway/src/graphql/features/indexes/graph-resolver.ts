@@ -16,7 +16,7 @@ export class GraphResolver {
     @Context() context: GraphqlContext,
   ): Promise<unknown> {
     const limit = args.first ?? PAGE_SIZE;
-    if (limit < 1) refuse('first must be at least 1.');
+    if (limit < 1) refuse('first must be at least 1.', 'first');
     return context.run('Traverse', { ...args, limit });
   }
 }

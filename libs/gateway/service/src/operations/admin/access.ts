@@ -13,6 +13,7 @@ import {
   failure,
   type Failure,
   isFailure,
+  withField,
 } from '@kvstore/contract';
 import { ACCESS_DOCUMENT_BYTES_MAX, GUEST_PRINCIPAL, RejectCode } from '@kvstore/state-machine';
 import { phrase } from '@kvstore/std';
@@ -22,8 +23,10 @@ import {
   decodeDocument,
   documentFault,
   encodeDocument,
+  isRoleName,
   type NamespaceLimit,
   NO_DOCUMENT,
+  type Role,
   type User,
 } from '../../access/access-document.ts';
 import { ALL_LOGINS, assignsRoles, lockoutOf, mapsGroups } from '../../access/logins.ts';
@@ -69,7 +72,8 @@ export const accessHandlers = {
       const refusal = checkExistence(`the role ${name}`, others.length < roles.length, if_exists);
       return refusal ?? { ...rest, roles: [...others, storedRole(requestedRole)] };
     });
-    return isFailure(result) ? result : { ...result, warnings: warningsOfRole(requestedRole) };
+    if (isFailure(result)) return withFieldOfRole(result, requestedRole);
+    return { ...result, warnings: warningsOfRole(requestedRole) };
   },
   RoleDelete: async ({ role: name }, context) =>
     editRules(context, (document) => {
@@ -170,6 +174,17 @@ export async function readAccess(
     'UNAVAILABLE',
     'The access rules were written by a newer version: upgrade this gateway.',
   );
+}
+
+/** The rules are checked as a whole, so this finds the permission that causes the refusal alone. */
+function withFieldOfRole(refusal: Failure, { name, permissions }: Role): Failure {
+  if (refusal.code !== 'INVALID_ARGUMENT') return refusal;
+  if (!isRoleName(name)) return withField(refusal, 'role');
+  const index = permissions.findIndex((permission) => {
+    const roles = [storedRole({ name, permissions: [permission] })];
+    return documentFault({ roles, users: [] }) === refusal.detail;
+  });
+  return index === -1 ? refusal : withField(refusal, `permissions[${index}]`);
 }
 
 /**

@@ -5,7 +5,7 @@
  * key of the same name, without a lease: it blocks `LockAcquire`, although `LockGet` reports the
  * lock as free.
  */
-import { conditionFailed, failure, type Failure, isFailure } from '@kvstore/contract';
+import { conditionFailed, failure, type Failure, isFailure, withField } from '@kvstore/contract';
 import type { Change } from '@kvstore/state-machine';
 import { assert } from '@kvstore/std';
 import { isRemoval, keyChange } from '../../kv/key-change.ts';
@@ -33,7 +33,7 @@ export const lockHandlers = {
     const { name, value } = request;
     const lock = lockOf(request);
     const lease = leaseIdOf(request);
-    const refusal = checkKey(lock.key) ?? checkValue(value);
+    const refusal = checkName(lock) ?? checkValue(value);
     if (refusal !== undefined) return refusal;
     const time = new TimeLeft(context.timeoutMs);
     const reservedForTakingMs = Math.ceil(context.timeoutMs * (1 - WAITING_SHARE));
@@ -103,7 +103,7 @@ export const lockHandlers = {
   LockRelease: async (request, context) => {
     const lock = lockOf(request);
     const lease = leaseIdOf(request);
-    const refusal = checkKey(lock.key);
+    const refusal = checkName(lock);
     if (refusal !== undefined) return refusal;
     const time = new TimeLeft(context.timeoutMs);
     const found = await releaseLock({ ...context, time }, lock, lease);
@@ -122,6 +122,11 @@ function isTakenBy(lease: number): (change: Change) => boolean {
 
 function lockOf(request: { readonly namespace: string; readonly name: string }): Lock {
   return { namespace: validatedNamespace(request), key: bytesOf(request.name) };
+}
+
+function checkName({ key }: Lock): Failure | undefined {
+  const refusal = checkKey(key);
+  return refusal && withField(refusal, 'name');
 }
 
 function lockHeld(what: string, { lease, createRevision }: LockHolder): Failure {

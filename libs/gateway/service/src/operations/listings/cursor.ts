@@ -85,5 +85,5 @@ function digestOf(listing: ListingIdentity, position: Uint8Array): Buffer {
 export function invalidCursorError(): FailureException {
   const detail =
     'The cursor does not belong to this listing: send the cursor of the previous page unchanged, with the same parameters as for the first page.';
-  return new FailureException(failure('CURSOR_INVALID', detail));
+  return new FailureException(failure('CURSOR_INVALID', detail, { extra: { field: 'cursor' } }));
 }

@@ -6,7 +6,7 @@
  * more than a page is abandoned for its newer half.
  */
 import type { RevisionsRequest } from '@kvstore/api';
-import { FailureException } from '@kvstore/contract';
+import { FailureException, withField } from '@kvstore/contract';
 import type { ChangePosition, ChangesResult } from '@kvstore/state-machine';
 import { Field, prefixEnd, type Revision } from '@kvstore/std';
 import type { AnswerMemory } from '../../answers/answer-memory.ts';
@@ -29,7 +29,7 @@ export const revisions: Handler<'Revisions'> = async (request, { client, memory,
   const namespace = validatedNamespace(request);
   const prefix = bytesOf(request.prefix);
   const refusal = prefix.length === 0 ? undefined : checkKey(prefix);
-  if (refusal !== undefined) return refusal;
+  if (refusal !== undefined) return withField(refusal, 'prefix');
   const { limit } = new PageRoom(request.limit);
   const listing = listingOf(namespace, request);
   const resumeAt = request.cursor && decodeCursor(request.cursor, listing, Field.revision.decode);

@@ -8,7 +8,7 @@
  * request fails if an operation is rejected.
  */
 import type { RangeCondition, TransactionOperation } from '@kvstore/api';
-import { conditionFailed, type Failure, isFailure, refuse } from '@kvstore/contract';
+import { conditionFailed, type Failure, isFailure, refuse, withField } from '@kvstore/contract';
 import {
   type Compare,
   type Operation,
@@ -52,7 +52,8 @@ export const transaction: Handler<'Transaction'> = async (request, context) => {
     // CONDITION_FAILED here is a rejected operation, such as an addition to a value that is not an
     // integer. Comparisons that do not hold are handled below. A transaction reports both with
     // status 409, instead of the usual 412.
-    return outcome.code === 'CONDITION_FAILED' ? { ...outcome, http: HTTP_CONFLICT } : outcome;
+    if (outcome.code === 'CONDITION_FAILED') return { ...outcome, http: HTTP_CONFLICT };
+    return isBranching ? outcome : withFieldOfOperations(outcome, conditions);
   }
   const { succeeded, revision } = outcome;
   if (!succeeded && !isBranching) return conflictFailure(outcome, ranges, conditions);
@@ -87,6 +88,16 @@ function conditionsOf(operations: readonly TransactionOperation[]): readonly Con
     }
   });
   return all;
+}
+
+/** The checks see `operations` as the lists `success` and `compare`, and name the field so. */
+function withFieldOfOperations(refusal: Failure, conditions: readonly Condition[]): Failure {
+  const field = refusal.extra?.['field'];
+  const parts = typeof field === 'string' ? /^(success|compare)\[(\d+)\](.*)/.exec(field) : null;
+  if (parts === null) return refusal;
+  const [, list, at, member] = parts;
+  const index = list === 'compare' ? conditions[Number(at)]?.operationIndex : at;
+  return withField(refusal, `operations[${index}]${member}`);
 }
 
 /** Maps each field of a condition to the attribute that it compares. */
