@@ -7,7 +7,6 @@ import { type ClientCommand, runClientCommand, summaryOf } from './client/client
 import { allClientCommands, clientCommandOf } from './client/client-commands.ts';
 import { completion } from './client/completion.ts';
 import { ExitCode, exitCodeOf } from './client/exit-codes.ts';
-import { optionHint } from './client/option-names.ts';
 import { exitOnSignals } from './client/programs/exit-on-signals.ts';
 import { SESSION_OPTIONS } from './client/session.ts';
 import { refuseInvalidUtf8 } from './invalid-utf8.ts';
@@ -27,7 +26,7 @@ export async function runCommandLine(
   if (process.pid === 1) exitOnSignals();
   exitOnOutputError(({ message }) => {
     const error = new CommandError(`cannot write to standard output: ${message}`);
-    reportError(error, undefined, argv);
+    reportError(error, undefined, wantsJson(argv));
   });
   const [options, commandWords] = leadingOptions(argv);
   // Rewrite `kvstore help get` as `kvstore get --help`.
@@ -49,7 +48,7 @@ export async function runCommandLine(
       fail: () => (process.exitCode = ExitCode.usage),
     });
   } catch (error) {
-    reportError(error, command?.name, argv);
+    reportError(error, command?.name, wantsJson(argv));
   }
 }
 
@@ -146,20 +145,19 @@ function wantsJson(argv: readonly string[]): boolean {
   );
 }
 
-function reportError(error: unknown, command: string | undefined, argv: readonly string[]): void {
+function reportError(error: unknown, command: string | undefined, isJson: boolean): void {
   const exitCode = exitCodeOf(error);
   process.exitCode = exitCode;
   const isExpected =
     error instanceof CommandError || error instanceof UsageError || error instanceof KvError;
   if (!isExpected) throw error;
-  if (wantsJson(argv)) {
+  if (isJson) {
     const code = error instanceof UsageError ? 'INVALID_ARGUMENT' : error.code;
     const { details = {} } = error as Partial<KvError>;
     const json = JSON.stringify({ ...details, code, detail: error.message });
     process.stderr.write(`${escapeControls(json)}\n`);
   } else {
-    const hints = [...hintsFor(error, command, exitCode), ...optionHint(error, argv)];
-    notice([error.message.replace(/[.]$/, ''), ...hints].join('. '));
+    notice([error.message.replace(/[.]$/, ''), ...hintsFor(error, command, exitCode)].join('. '));
   }
   // Exit now, or pending requests may keep retrying.
   if (exitCode === ExitCode.noServer) process.exit();

@@ -19,11 +19,9 @@ import { refuse } from '@kvstore/contract';
 import { valueFromASTUntyped } from 'graphql';
 import type { PreparedOperation } from './execution/execute.ts';
 import { fieldsOf } from './messages.ts';
-import { isMissing, operandFault } from './operands.ts';
+import { type Fault, isMissing, operandFault } from './operands.ts';
 
 type Input = Readonly<Record<string, unknown>>;
-/** The first mistake, as a sentence that begins with its path. */
-type Fault = string | undefined;
 
 /** Throws `FailureException`. */
 export function checkInputs({ plan: { root }, variables }: PreparedOperation): void {
@@ -36,7 +34,8 @@ export function checkInputs({ plan: { root }, variables }: PreparedOperation): v
     const input = valueFromASTUntyped(argument.value, values) as Input;
     const fault = inputFault(operationOf(operation as OperationName).request, input, 'input');
     if (fault === undefined) continue;
-    refuse(`Nothing was written. In ${name}, ${fault}.`, /^input\.(\S+)/.exec(fault)?.[1]);
+    const [path, text] = fault;
+    refuse(`Nothing was written. In ${name}, ${path} ${text}.`, path.slice('input.'.length));
   }
 }
 
@@ -78,9 +77,12 @@ function memberFault(
 ): Fault {
   // A literal of the type `BigInt` may be a string.
   if (mark === 'EXPIRY' && Number(value) === 0)
-    return `${path} is 0, which would never expire: give it a value, or leave it out. To remove an expiry, use setTtl with removeTtl: true`;
+    return [
+      path,
+      'is 0, which would never expire: give it a value, or leave it out. To remove an expiry, use setTtl with removeTtl: true',
+    ];
   const fault = mark && valueFault(mark, value);
-  if (fault !== undefined) return `${path} ${fault}`;
+  if (fault !== undefined) return [path, fault];
   if (value === undefined || typeof type !== 'object' || type.is !== 'message') return undefined;
   // GraphQL accepts a single item in place of a list.
   const items = (Array.isArray(value) ? value : [value]) as readonly (Input | undefined)[];
@@ -89,7 +91,7 @@ function memberFault(
     const itemFault = inputFault(type, item, place);
     if (itemFault !== undefined) return itemFault;
     if (mark !== undefined && Object.values(item).every(isMissing))
-      return `${place} ${valueFault('GUARD', {})}`;
+      return [place, valueFault('GUARD', {}) ?? ''];
   }
   return undefined;
 }

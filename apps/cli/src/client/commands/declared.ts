@@ -9,7 +9,6 @@ import type { OperationName } from '@kvstore/client';
 import { type Option, UsageError, parseWholeNumber } from '@kvstore/config';
 import { notice } from '../../terminal.ts';
 import { type ClientCommand, apiCommentOf, type ApiOperation } from '../client-command.ts';
-import { optionNameOf } from '../option-names.ts';
 import type { Row } from '../output.ts';
 import { secondsOf } from '../session.ts';
 import { readObject, readValue } from '../values.ts';
@@ -83,7 +82,8 @@ export function generateCommand(name: OperationName): ClientCommand {
 }
 
 const isDuration = ({ name }: FieldSchema): boolean => name.endsWith('_seconds');
-const optionName = ({ name }: FieldSchema): string => optionNameOf(name);
+const optionName = ({ name }: FieldSchema): string =>
+  name.replace(/_seconds$/, '').replaceAll('_', '-');
 const placeholderOf = (field: FieldSchema): string => optionName(field).toUpperCase();
 
 function optionOf(field: FieldSchema, text: string): Option {
