@@ -20,11 +20,13 @@ const server = createSecureServer(
   authority.issue({ name: 'proxy', hosts: ['127.0.0.1'] }),
   ({ url }, response) => url.includes('/slow') || response.end(entryJson('v')),
 ).on('session', () => sessions++);
+let port: number | undefined;
 let nat: TcpProxy;
 let kv: KvClient;
 
 beforeEach(async () => {
-  if (!server.listening) nat = await TcpProxy.start(await listenLocally(server));
+  port ??= await listenLocally(server);
+  nat = await TcpProxy.start(port);
   kv = new KvClient(`https://127.0.0.1:${nat.port}`, {
     fetch: (url, request) => fetch(url, { ...request, dispatcher } as RequestInit),
     retry: false,
