@@ -2,7 +2,7 @@
 import { type Problem, problem } from '@kvstore/contract';
 import type { FeatureStatus } from '../../operations/operation.ts';
 
-export function* featureProblems(features: FeatureStatus): Iterable<Problem> {
+export function* featureProblems(features: FeatureStatus, hasLeader: boolean): Iterable<Problem> {
   const { mirror, failover, isFailoverImpaired, active, quotas, sinks } = features;
   if (mirror?.detail) {
     const level = mirror.state === 'failing' || mirror.role === 'demoted' ? 'critical' : 'warning';
@@ -23,6 +23,8 @@ export function* featureProblems(features: FeatureStatus): Iterable<Problem> {
     const isDelivering = state === 'running' || state === 'snapshot';
     // A sink that a user has paused has no `detail`.
     if (isDelivering || !detail) continue;
+    // Without a leader no gateway can claim a sink, which says nothing about its destination.
+    if (state === 'waiting' && !hasLeader) continue;
     yield problem('sink', `Sink ${subject} is ${state}: ${detail}`, { subject });
   }
 }

@@ -34,8 +34,7 @@ export function statusProblems(facts: StatusFacts): readonly Problem[] {
     ...clockProblems(nodes),
     ...otherStoreProblems(nodes),
     ...backupProblems(facts),
-    // Without a leader, no gateway can claim a sink, so the state of each would mislead.
-    ...featureProblems(cluster.groups[0]?.leader ? features : { ...features, sinks: [] }),
+    ...featureProblems(features, Boolean(cluster.groups[0]?.leader)),
     ...(unfinishedImport === undefined ? [] : [problem('unfinished-import', unfinishedImport)]),
     ...securityProblems(facts),
     ...levelProblems(facts),
