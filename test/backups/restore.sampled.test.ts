@@ -30,7 +30,7 @@ function start(name: string, env: Readonly<Record<string, string>> = {}): Promis
 const PLAIN_TEXT = '.*warning: The backup is encrypted, and this store is not.*\n';
 /** All that a restore into an open store prints to standard error. */
 const OPEN_WARNING = expect.stringMatching(
-  `^.*warning: .* store without users.*\n${PLAIN_TEXT}$`,
+  `^${PLAIN_TEXT}.*warning: .* store without users.*\n$`,
 ) as string;
 
 interface Restored {
