@@ -1,6 +1,6 @@
 /** A version of KVStore that can run: a checkout that exists, or a commit that is exported into one. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync } from 'node:fs';
+import { existsSync, globSync, mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { UsageError } from '../options.ts';
 import { progress } from '../report/table.ts';
@@ -29,9 +29,11 @@ function exported(commit: string, directory: string): string {
   extract(commit, directory);
   // Hard-links the packages if the lockfile and the file system are the same. Links to workspaces
   // are relative.
+  const cwd = THIS_CHECKOUT;
+  const packages = globSync('{.,apps/*,clients/*,libs/*,libs/*/*}/node_modules', { cwd });
   const isLinked =
     git('diff', '--quiet', commit, '--', 'package-lock.json') &&
-    spawnSync('cp', ['-al', join(THIS_CHECKOUT, 'node_modules'), directory]).status === 0;
+    spawnSync('cp', ['-al', '--parents', ...packages, directory], { cwd }).status === 0;
   if (!isLinked) run(directory, 'npm', 'ci');
   run(directory, process.execPath, 'scripts/bundle.mjs');
   return directory;
